@@ -108,6 +108,9 @@ final class Holds {
         if (leastMillis > 0) {
             state.setMinimumHold(lock, leastMillis);
         }
+        if (remember != null) {
+            state.takeKeyFromLevels(hold, remember.key());
+        }
         Level level = null;
         if (!isSingle) {
             level = new Level(hold, remember == null ? null : remember.key(), tokenBefore);
@@ -192,7 +195,7 @@ final class Holds {
     void giveBack(Level level, CommandId id, boolean isUnused) {
         List<Level> levels = new ArrayList<>(level.together == null ? List.of(level) : level.together);
         levels.removeIf(each -> each.hold == null);
-        levels.sort(Comparator.comparingLong(each -> each.hold.lock.number()));
+        levels.sort(Comparator.comparingLong(each -> each.hold.order));
         for (Level each : levels) {
             Lock lock = each.hold.lock;
             state.changes(lock);

@@ -387,8 +387,8 @@ final class LockModel {
     static final class Level {
         /** Null once the grant is given back. */
         Hold hold;
-        /** The idempotency key, or null. */
-        final String key;
+        /** The idempotency key, or null. No two levels of a hold have the same one. */
+        String key;
         /** For an upgrade, the token of the shared hold before it; 0 for other grants. */
         long tokenBefore;
 

@@ -90,7 +90,7 @@ final class LockState {
     final LinkedHashMap<String, Lock> contended = new LinkedHashMap<>();
     /** Locks without a holder that are still within their minimum hold time, the earliest end first. */
     private final TreeSet<Lock> kept = new TreeSet<>(
-            Comparator.comparingLong((Lock lock) -> lock.queue.keptUntilMillis).thenComparingLong(Lock::number));
+            Comparator.comparingLong((Lock lock) -> lock.queue.keptUntilMillis).thenComparing(lock -> lock.name));
     /** Newest last. */
     final ArrayDeque<RefusedCycle> refusedCycles = new ArrayDeque<>();
 
@@ -434,6 +434,19 @@ final class LockState {
             }
         }
         return hold.levels;
+    }
+
+    /**
+     * Removes a key from the earlier grants of a hold. The session has forgotten the key and it names a new request now,
+     * whose repetitions must not join an earlier grant.
+     */
+    void takeKeyFromLevels(Hold hold, String key) {
+        for (Level level = hold.levels == null ? null : hold.levels.first; level != null; level = level.next) {
+            if (key.equals(level.key)) {
+                level.key = null;
+                bytes -= HeapSize.of(key);
+            }
+        }
     }
 
     void addLevel(Level level) {

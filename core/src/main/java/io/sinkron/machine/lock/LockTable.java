@@ -110,6 +110,11 @@ public final class LockTable {
      */
     public void apply(CommandId id, LockCommand command, long index, long term, long stampMillis, LockSink sink) {
         begin(index, stampMillis, sink);
+        if (command instanceof Acquire || command instanceof AcquireAll) {
+            // Waiters for a minimum hold time that has ended come first. All other commands run before these grants:
+            // one that ended such a new hold would pass the lock on with the same index, and so with the same token.
+            waits.advance();
+        }
         if (command instanceof Acquire acquire) {
             acquire(id, acquire);
         } else if (command instanceof Release release) {
@@ -151,9 +156,6 @@ public final class LockTable {
         state.stampMillis = stampMillis;
         state.sink = sink;
         state.passTime();
-        if (!state.freed.isEmpty()) {
-            waits.advance();
-        }
     }
 
     /**

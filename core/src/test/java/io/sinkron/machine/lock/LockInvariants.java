@@ -20,6 +20,11 @@ final class LockInvariants {
     private LockInvariants() {}
 
     static void check(LockTable.Snapshot snapshot, GraphView graph) {
+        check(snapshot, graph, false);
+    }
+
+    /** @param isCycleAccepted whether a request that no longer waits has accepted a cycle that may still exist */
+    static void check(LockTable.Snapshot snapshot, GraphView graph, boolean isCycleAccepted) {
         Map<String, SessionImage> sessions = new HashMap<>();
         snapshot.sessions().forEach(session -> sessions.put(session.session(), session));
         Set<LockOwner> busy = new HashSet<>();
@@ -53,7 +58,7 @@ final class LockInvariants {
                 that(busy.contains(new LockOwner(session.session(), owner)), "L15 an idle owner is kept", owner);
             }
         }
-        checkGraph(snapshot, graph);
+        checkGraph(snapshot, graph, isCycleAccepted);
     }
 
     private static void checkHolders(LockImage lock) {
@@ -110,7 +115,7 @@ final class LockInvariants {
     }
 
     /** L7, L8: the reported graph follows from the lists, and has no cycle unless a waiter accepts one. */
-    private static void checkGraph(LockTable.Snapshot snapshot, GraphView shown) {
+    private static void checkGraph(LockTable.Snapshot snapshot, GraphView shown, boolean isCycleAccepted) {
         NaiveGraph graph = graph(snapshot);
         that(
                 graph.shown().equals(new HashSet<>(shown.edges())),
@@ -120,7 +125,10 @@ final class LockInvariants {
         boolean allReject = snapshot.locks().stream()
                 .flatMap(lock -> line(lock).stream())
                 .allMatch(wait -> wait.onDeadlock() == DeadlockPolicy.REJECT);
-        that(!allReject || !graph.hasCycle(), "L8 a cycle exists although no waiter accepts one", graph.edges);
+        that(
+                isCycleAccepted || !allReject || !graph.hasCycle(),
+                "L8 a cycle exists although no waiter accepts one",
+                graph.edges);
     }
 
     static NaiveGraph graph(LockTable.Snapshot snapshot) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Answer;
 import io.sinkron.NodeId;
+import io.sinkron.Refusal;
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.lock.DeadlockPolicy;
 import io.sinkron.lock.LockGraph;
@@ -33,11 +34,14 @@ import java.util.function.BiConsumer;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.RandomDistribution;
 import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
+import net.jqwik.api.Tuple;
 
 /**
  * Compares the lock table with {@link NaiveLockTable} over random commands: every answer must be equal, and every
@@ -52,17 +56,50 @@ class LockTableProperties {
     /** One step. The state determines the meaning of its numbers. */
     record Step(int kind, int session, int owner, int lock, boolean exclusive, int number) {}
 
+    /**
+     * Each list prefers a few kinds of steps, sessions and keys (swarm testing, Groce et al. 2012). An even mix rarely
+     * builds long queues, or makes a session forget a key.
+     */
     @Provide
     Arbitrary<List<Step>> steps() {
-        Arbitrary<Step> step = Combinators.combine(
-                        Arbitraries.integers().between(0, 99),
-                        Arbitraries.integers().between(0, 2),
-                        Arbitraries.integers().between(0, 1),
-                        Arbitraries.integers().between(0, 2),
-                        Arbitraries.of(true, false),
-                        Arbitraries.integers().between(0, 9))
-                .as(Step::new);
-        return step.list().ofMinSize(1).ofMaxSize(120);
+        Arbitrary<Integer> anyKind =
+                Arbitraries.integers().between(0, 99).withDistribution(RandomDistribution.uniform());
+        Arbitrary<Integer> acquireWithTerms = Arbitraries.integers().between(0, 10);
+        return Combinators.combine(
+                        Arbitraries.oneOf(anyKind, anyKind, acquireWithTerms)
+                                .list()
+                                .ofMinSize(4)
+                                .ofMaxSize(24),
+                        Arbitraries.of(0, 1, 2),
+                        Arbitraries.of(3, 9))
+                .flatAs((preferred, lastSession, lastNumber) -> Combinators.combine(
+                                Arbitraries.frequencyOf(Tuple.of(3, Arbitraries.of(preferred)), Tuple.of(1, anyKind)),
+                                Arbitraries.integers().between(0, lastSession),
+                                Arbitraries.integers().between(0, 1),
+                                Arbitraries.integers().between(0, 2),
+                                Arbitraries.of(true, false),
+                                Arbitraries.integers().between(0, lastNumber))
+                        .as(Step::new)
+                        .list()
+                        .ofMinSize(1)
+                        .ofMaxSize(120)
+                        .withSizeDistribution(RandomDistribution.uniform()));
+    }
+
+    /** The owners of a closed session free their locks in order of their oldest hold or place, not of their arrival. */
+    @Example
+    void keysGrantedByTheEndOfASessionAreRememberedInOrder() throws Exception {
+        new Run(SMALL, true)
+                .play(List.of(
+                        new Step(6, 0, 0, 2, true, 1),
+                        new Step(36, 2, 1, 1, true, 2),
+                        new Step(36, 1, 0, 0, true, 3),
+                        new Step(11, 2, 0, 2, false, 0),
+                        new Step(87, 1, 1, 1, false, 3),
+                        new Step(20, 0, 1, 2, true, 0),
+                        new Step(15, 0, 1, 1, true, 2),
+                        new Step(51, 1, 1, 0, true, 2),
+                        new Step(90, 2, 1, 0, true, 0)));
     }
 
     @Property(tries = 400, shrinking = ShrinkingMode.BOUNDED)
@@ -95,6 +132,8 @@ class LockTableProperties {
         private final Map<String, Long> lastToken = new HashMap<>();
         private final Map<String, Long> lastExclusiveToken = new HashMap<>();
         private final Map<Long, LockCommand> keys = new HashMap<>();
+        private final Set<CommandId> acceptingCycles = new HashSet<>();
+        private boolean isCycleAccepted;
         private long index;
         private long stamp = 1_000;
 
@@ -242,12 +281,13 @@ class LockTableProperties {
             answers.clear();
             index++;
             CommandId id = new CommandId(NodeId.of("n" + index % 3), 1 + index / 40, index);
-            if (command instanceof Acquire acquire) {
-                requesters.add(acquire.owner());
+            if (command instanceof Acquire || command instanceof LockCommand.AcquireAll) {
+                NaiveLockState.Request request = NaiveLockState.Request.of(command);
+                requesters.add(request.owner);
                 acquireIds.add(id);
-            } else if (command instanceof LockCommand.AcquireAll acquire) {
-                requesters.add(acquire.owner());
-                acquireIds.add(id);
+                if (request.onDeadlock == DeadlockPolicy.WAIT) {
+                    acceptingCycles.add(id);
+                }
             }
             LockTable.Snapshot before = table.snapshot();
             onBoth((each, sink) -> each.apply(id, command, index, 1, stamp, sink));
@@ -351,13 +391,30 @@ class LockTableProperties {
             });
             checkTokens();
             GraphView graph = (GraphView) table.read(new LockCommand.ReadGraph(), stamp);
-            LockInvariants.check(table.snapshot(), graph);
+            // An upgrade that accepts cycles may close one by its grant: waiting readers now wait for it.
+            isCycleAccepted |= answers.entrySet().stream()
+                    .anyMatch(answer ->
+                            acceptingCycles.contains(answer.getKey()) && !(answer.getValue() instanceof Refusal));
+            isCycleAccepted &= model.graph().hasCycle();
+            LockInvariants.check(table.snapshot(), graph, isCycleAccepted);
             assertEquals(
                     model.refusedAt,
                     graph.deadlocks().stream()
                             .map(LockGraph.RefusedCycle::atMillis)
                             .toList());
             compareViews();
+            compareRememberedKeys();
+        }
+
+        /** Their order decides which key is forgotten next, and an answer may show that only much later. */
+        private void compareRememberedKeys() {
+            for (LockRecord.SessionImage session : table.snapshot().sessions()) {
+                List<LockRecord.RememberedImage> expected = model.sessions.get(session.session()).kept.stream()
+                        .map(kept -> new LockRecord.RememberedImage(
+                                kept.release(), kept.name().key(), kept.name().fingerprint(), kept.answer()))
+                        .toList();
+                assertEquals(expected, session.remembered(), "the same keys must be remembered");
+            }
         }
 
         /**

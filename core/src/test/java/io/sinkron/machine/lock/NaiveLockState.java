@@ -34,6 +34,7 @@ class NaiveLockState {
         String lock;
         LockMode mode;
         long token;
+        long order;
         int depth = 1;
         final List<Grant> grants = new ArrayList<>();
     }
@@ -54,6 +55,7 @@ class NaiveLockState {
         DeadlockPolicy onDeadlock;
         LockCommand.Terms terms;
         boolean isForAll;
+        long arrival;
         final Map<String, LockMode> locks = new LinkedHashMap<>();
         final Map<CommandId, Long> since = new LinkedHashMap<>();
 
@@ -96,8 +98,6 @@ class NaiveLockState {
     final List<Hold> holds = new ArrayList<>();
     /** Upgrades first. */
     final TreeMap<String, List<Place>> lines = new TreeMap<>();
-    /** The owners that hold or wait, in order of their arrival. */
-    final List<LockOwner> owners = new ArrayList<>();
 
     /** The end of each lock's minimum hold time. */
     final Map<String, Long> keptUntil = new TreeMap<>();
@@ -122,16 +122,12 @@ class NaiveLockState {
                 .toList();
     }
 
-    /** Updates the list of owners that hold or wait; new ones come last. */
-    void listOwners(LockOwner acting) {
-        owners.removeIf(owner -> !isBusy(owner));
-        if (!owners.contains(acting) && isBusy(acting)) {
-            owners.add(acting);
-        }
-    }
-
-    boolean isBusy(LockOwner owner) {
-        return !places(owner).isEmpty() || holds.stream().anyMatch(hold -> hold.owner.equals(owner));
+    /** Returns the owners that hold or wait, in order of their oldest hold or place. */
+    List<LockOwner> owners() {
+        Map<Long, LockOwner> byOrder = new TreeMap<>();
+        holds.forEach(hold -> byOrder.put(hold.order, hold.owner));
+        lines.values().forEach(line -> line.forEach(place -> byOrder.put(place.order, place.owner)));
+        return byOrder.values().stream().distinct().toList();
     }
 
     LockAnswer.LockView view(String lock) {
@@ -211,7 +207,9 @@ class NaiveLockState {
     List<Request> everyRequest() {
         Set<Request> all = new LinkedHashSet<>();
         lines.values().forEach(line -> line.forEach(place -> all.addAll(place.requests)));
-        return new ArrayList<>(all);
+        return all.stream()
+                .sorted(Comparator.comparingLong(request -> request.arrival))
+                .toList();
     }
 
     int requestsFor(String lock) {

@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -21,8 +22,6 @@ import java.util.Set;
  * with it.
  */
 final class NaiveLockTable extends NaiveLockState {
-    private static final LockOwner NOBODY = new LockOwner("", "");
-
     /** The times of the kept refused cycles. */
     final List<Long> refusedAt = new ArrayList<>();
     /** The answers of the last command. */
@@ -69,10 +68,6 @@ final class NaiveLockTable extends NaiveLockState {
             force(id, c.lock());
         }
         advance();
-        listOwners(
-                command instanceof LockCommand.Acquire c
-                        ? c.owner()
-                        : command instanceof LockCommand.AcquireAll all ? all.owner() : NOBODY);
     }
 
     /** See {@link LockTable#fullAt}. */
@@ -95,7 +90,6 @@ final class NaiveLockTable extends NaiveLockState {
             }
         }
         advance();
-        listOwners(NOBODY);
     }
 
     private static String first(Request request) {
@@ -113,7 +107,6 @@ final class NaiveLockTable extends NaiveLockState {
                 .sorted(Map.Entry.comparingByValue())
                 .forEach(kept -> freed.add(kept.getKey()));
         keptUntil.values().removeIf(until -> until <= stamp);
-        advance();
     }
 
     private Answer open(LockCommand.OpenSession c) {
@@ -141,7 +134,7 @@ final class NaiveLockTable extends NaiveLockState {
         if (sessions.remove(session) == null) {
             return;
         }
-        for (LockOwner owner : owners) {
+        for (LockOwner owner : owners()) {
             if (owner.session().equals(session)) {
                 Set<Request> requests = new LinkedHashSet<>();
                 for (Place place : places(owner)) {
@@ -162,6 +155,8 @@ final class NaiveLockTable extends NaiveLockState {
     }
 
     private void acquire(CommandId id, Request request, long waitMillis) {
+        advance();
+        request.arrival = index;
         Session session = sessions.get(request.owner.session());
         if (session == null) {
             answers.put(id, new LockAnswer.SessionExpired(request.owner.session()));
@@ -412,6 +407,7 @@ final class NaiveLockTable extends NaiveLockState {
             hold.lock = lock;
             hold.mode = mode;
             hold.token = index;
+            hold.order = ++lastOrder;
             holds.add(hold);
         } else if (isCovered(request, lock)) {
             hold.depth++;
@@ -423,6 +419,9 @@ final class NaiveLockTable extends NaiveLockState {
         if (request.terms.leastMillis() > 0) {
             keptUntil.merge(lock, stamp + request.terms.leastMillis(), Math::max);
         }
+        hold.grants.stream()
+                .filter(earlier -> Objects.equals(earlier.key, grant.key))
+                .forEach(earlier -> earlier.key = null);
         hold.grants.add(grant);
         grant.ids.addAll(request.since.keySet());
         return new LockAnswer.Granted(hold.owner, hold.lock, hold.mode, hold.token, hold.depth);

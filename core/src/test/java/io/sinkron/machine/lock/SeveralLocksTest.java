@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.lock.DeadlockPolicy;
+import io.sinkron.lock.LockLimits;
 import io.sinkron.lock.LockMode;
 import io.sinkron.machine.lock.LockAnswer.Deadlock;
 import io.sinkron.machine.lock.LockAnswer.Granted;
@@ -205,5 +206,35 @@ class SeveralLocksTest {
         assertTrue(upgraded.token() > token);
         assertEquals(1, upgraded.holds());
         assertEquals(upgraded, script.granted(acquire("a/x", "L", E, new Terms(0, 0, upgraded.token()))));
+    }
+
+    @Test
+    void aCommandAtTheEndOfAMinimumHoldTimeGivesItsTokenToOneWriterOnly() {
+        script.run(new CloseGrant(acquire("a/x", "job", E, new Terms(0, 500, 0))));
+        CommandId first = script.acquire("b/x", "job", E);
+        CommandId second = script.acquire("c/x", "job", E);
+        script.stampMillis += 500;
+        script.expire("b");
+        script.answer(first, LockAnswer.SessionExpired.class);
+        script.granted(second);
+    }
+
+    @Test
+    void aRepetitionJoinsTheLatestGrantOfAKeyThatWasForgottenAndUsedAgain() {
+        LockScript forgetful = new LockScript(new LockLimits(9, 9, 9, 9, 9, 9, 1, 9, 9, 99));
+        forgetful.open("a");
+        AcquireAll both = new AcquireAll(
+                LockScript.owner("a/x"),
+                List.of(new Wanted("L", E), new Wanted("M", E)),
+                -1,
+                "",
+                DeadlockPolicy.REJECT,
+                Optional.of(new LockCommand.Remember("key", 1)));
+        CommandId first = forgetful.run(both);
+        forgetful.releaseOnce("another key", 2, "a/x", "M", forgetful.index);
+        CommandId second = forgetful.run(both);
+        CommandId repetition = forgetful.run(both);
+        List.of(repetition, second, first).forEach(forgetful::giveBack);
+        assertEquals(0, forgetful.table().lockCount());
     }
 }
