@@ -72,6 +72,9 @@
                 <include>io/sinkron/formats/Samples*.class</include>
                 <include>META-INF/**</include>
               </includes>
+              <excludes>
+                <exclude>META-INF/services/**</exclude>
+              </excludes>
             </configuration>
           </execution>
         </executions>
