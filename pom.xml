@@ -78,6 +78,11 @@
     <jazzer.version>0.30.0</jazzer.version>
     <jmh.version>1.37</jmh.version>
     <caffeine.version>3.3.1</caffeine.version>
+    <hazelcast.version>5.3.8</hazelcast.version>
+    <redisson.version>4.8.0</redisson.version>
+    <infinispan.version>15.2.6.Final</infinispan.version>
+    <jraft.version>1.4.1</jraft.version>
+    <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
 
     <!-- Build tools -->
     <!-- The last one that runs on Java 17. -->

@@ -60,6 +60,12 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+        <filtering>true</filtering>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -116,7 +122,7 @@
   </build>
 
   <profiles>
-    <!-- The systems that the report compares with: 60 MB, which nobody else needs. -->
+    <!-- The systems that the report compares with: over 100 MB, which nobody else needs. -->
     <profile>
       <id>peers</id>
       <properties>
@@ -125,6 +131,11 @@
       </properties>
       <dependencyManagement>
         <dependencies>
+          <dependency>
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
+            <version>2.50.0</version>
+          </dependency>
           <dependency>
             <groupId>io.projectreactor</groupId>
             <artifactId>reactor-core</artifactId>
@@ -156,27 +167,32 @@
         <dependency>
           <groupId>com.hazelcast</groupId>
           <artifactId>hazelcast</artifactId>
-          <version>5.3.8</version>
+          <version>${hazelcast.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>com.alipay.sofa</groupId>
+          <artifactId>jraft-core</artifactId>
+          <version>${jraft.version}</version>
         </dependency>
         <dependency>
           <groupId>org.redisson</groupId>
           <artifactId>redisson</artifactId>
-          <version>4.8.0</version>
+          <version>${redisson.version}</version>
         </dependency>
         <dependency>
           <groupId>org.jgroups</groupId>
           <artifactId>jgroups-raft</artifactId>
-          <version>1.1.4.Final</version>
+          <version>${jgroups-raft.version}</version>
         </dependency>
         <dependency>
           <groupId>org.infinispan</groupId>
           <artifactId>infinispan-core</artifactId>
-          <version>15.2.6.Final</version>
+          <version>${infinispan.version}</version>
         </dependency>
         <dependency>
           <groupId>org.infinispan</groupId>
           <artifactId>infinispan-component-annotations</artifactId>
-          <version>15.2.6.Final</version>
+          <version>${infinispan.version}</version>
           <scope>provided</scope>
         </dependency>
       </dependencies>

@@ -3,11 +3,38 @@ package io.sinkron.benchmarks.report;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 
-/** A running system that does one kind of work. It is made with a public constructor without arguments, in a JVM of its own. Thread-safe. */
+/** A running system that does one kind of work. It is made with its public constructor, in a JVM of its own. Thread-safe. */
 public interface Contender extends AutoCloseable {
     /** A stage that is complete. */
     CompletionStage<?> DONE = CompletableFuture.completedFuture(null);
+
+    /** The number of operations that {@link #prepare} prepares. */
+    int ROUND = 4_096;
+
+    /**
+     * Prepares the next {@link #ROUND} operations while the clock is stopped, for work that uses something up, such as
+     * copies to invalidate.
+     *
+     * @param first the number of the next operation
+     * @return false if the work needs no preparation
+     */
+    default boolean prepare(long first) {
+        return false;
+    }
+
+    /** Runs the steps from 0 to {@code count - 1} of a preparation, many at a time, and waits for them. */
+    static void forEach(long count, LongFunction<CompletionStage<?>> step) {
+        int together = 512;
+        for (long from = 0; from < count; from += together) {
+            LongStream.range(from, Math.min(count, from + together))
+                    .mapToObj(step)
+                    .toList()
+                    .forEach(stage -> stage.toCompletableFuture().join());
+        }
+    }
 
     /**
      * Does the work once.

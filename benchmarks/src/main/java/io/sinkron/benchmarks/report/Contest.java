@@ -1,125 +1,292 @@
 package io.sinkron.benchmarks.report;
 
+import static io.sinkron.benchmarks.report.Goal.atLeast;
+import static io.sinkron.benchmarks.report.Goal.atMost;
+
+import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
 
 /**
- * One row of the report: a kind of work, and the systems that do it.
+ * A section of the report: a kind of work, the systems that do it, and Sinkron's goals.
  *
- * @param name in a few words
- * @param goal what Sinkron shall reach, in words
+ * @param name names its chart, and selects it with {@code --only}
+ * @param title describes one operation
  * @param contenders Sinkron first
- * @param inFlight how many operations at a time
+ * @param inFlight the numbers of operations at a time, ascending
+ * @param hasOpenLoop whether the work is also measured at a fixed rate
  */
-record Contest(String name, String goal, List<Entry> contenders, List<Integer> inFlight) {
-    private static final String OURS = "io.sinkron.benchmarks.report.Sinkrons$";
-    private static final String PEERS = "io.sinkron.benchmarks.peers.";
+record Contest(
+        String name,
+        String title,
+        List<Entry> contenders,
+        List<Integer> inFlight,
+        boolean hasOpenLoop,
+        Function<Outcome, List<Goal>> goals) {
+    private static final List<Integer> WIDTHS = List.of(1, 64, 256);
+    private static final String ON_DISKS = "on the disks of a majority";
+    private static final String IN_REDIS = "in Redis, which syncs once a second";
+    private static final double MICROS_PER_MILLI = 1_000;
 
-    /**
-     * A system in a contest.
-     *
-     * @param name for people
-     * @param type the class that runs it; those of peers are there only if the jar was built with {@code -Ppeers}
-     * @param promise what an answer means: disk, acknowledgements, coherence
-     * @param commands how many commands of the system one operation is
-     * @param needsRedis whether it needs a Redis server
-     */
-    record Entry(String name, String type, String promise, int commands, boolean needsRedis) {
-        boolean isBuiltIn() {
-            try {
-                Class.forName(type, false, Entry.class.getClassLoader());
-                return true;
-            } catch (ClassNotFoundException e) {
-                return false;
-            }
-        }
+    /** Returns the contests with other systems. */
+    static List<Contest> comparisons() {
+        return List.of(
+                locks(),
+                deadlock(),
+                http(),
+                queues(),
+                ownQueues(),
+                batches(),
+                invalidations(),
+                sharedWrites(),
+                remoteReads(),
+                hits());
     }
 
-    private static Entry ours(String name, String type, String promise) {
-        return new Entry(name, OURS + type, promise, 1, false);
+    /** Returns the contests of Sinkron with itself at several sizes. They need 20 GiB of memory. */
+    static List<Contest> growth() {
+        return List.of(
+                growth(
+                        "locks",
+                        "Lock and unlock beside locks that stay held",
+                        Sinkrons.AmongHeldLocks.class,
+                        6,
+                        1,
+                        1_000_000),
+                growth(
+                        "queues",
+                        "Send, receive and acknowledge, spread over all queues",
+                        Sinkrons.ManyQueues.class,
+                        1,
+                        1,
+                        100,
+                        10_000),
+                growth(
+                        "lines",
+                        "Write and read a line of a full cache, on one node",
+                        Sinkrons.ManyLines.class,
+                        9,
+                        100_000,
+                        5_000_000),
+                growth("nodes", "Lock and unlock in larger clusters", Sinkrons.ManyNodes.class, 1, 3, 5, 7));
     }
 
-    private static Entry peer(String name, String type, String promise) {
-        return new Entry(name, PEERS + type, promise, 1, false);
+    private static Contest growth(
+            String things, String title, Class<? extends Contender> type, int heapGibibytes, int... sizes) {
+        List<Entry> entries = Arrays.stream(sizes)
+                .mapToObj(size -> new Entry(
+                        String.format(Locale.ROOT, "%s: %,d", things, size), type.getName(), "", size, heapGibibytes))
+                .toList();
+        return new Contest("growth-" + things, title, entries, List.of(1, 256), false, outcome -> List.of());
     }
 
-    private static Entry onRedis(Entry entry) {
-        return new Entry(entry.name, entry.type, entry.promise, entry.commands, true);
+    private static Contest locks() {
+        Entry ours = Entry.of("Sinkron", Sinkrons.Locks.class, ON_DISKS + ", fenced");
+        Entry hazelcast = Entry.peer("Hazelcast CP", "HazelcastLocks", "in the memory of a majority, fenced");
+        Entry redisson = Entry.peer("Redisson", "RedissonLocks", IN_REDIS);
+        Entry jgroups = Entry.peer("jgroups-raft, one command", "JGroupsCounter", "a counter " + ON_DISKS);
+        Entry sofa = Entry.peer(
+                "SOFAJRaft, one command", "SofaCounter", "a counter " + ON_DISKS + ", called at the leader only");
+        return new Contest(
+                "locks",
+                "Lock and unlock: two commands",
+                List.of(ours, hazelcast, redisson, jgroups, sofa),
+                WIDTHS,
+                true,
+                o -> List.of(
+                        atLeast(
+                                5,
+                                "lock pairs at 256 in flight, beside Hazelcast CP",
+                                o.speed(ours, 256) / o.speed(hazelcast, 256)),
+                        atLeast(
+                                1,
+                                "the same in commands, beside jgroups-raft",
+                                2 * o.speed(ours, 256) / o.speed(jgroups, 256)),
+                        atMost(
+                                1.3,
+                                "×",
+                                "one pair at a time: time of a command, beside the slower of sync and round trip",
+                                o.median(ours, 1, Window::p50)
+                                        / 2
+                                        / Math.max(
+                                                o.limits().forceMicros(),
+                                                o.limits().roundTripMicros())),
+                        atMost(
+                                1,
+                                "×",
+                                "p99 of a pair at 256 in flight, beside Hazelcast CP",
+                                o.median(ours, 256, Window::p99) / o.median(hazelcast, 256, Window::p99)),
+                        atMost(
+                                1,
+                                "×",
+                                "the same, beside one command of jgroups-raft",
+                                o.median(ours, 256, Window::p99) / o.median(jgroups, 256, Window::p99))));
     }
 
-    private static final List<Integer> ALL = List.of(1, 64, 256);
+    private static Contest deadlock() {
+        Entry ours = Entry.of("Sinkron", Sinkrons.Deadlocks.class, "the lock table alone");
+        return new Contest(
+                "deadlock",
+                "Refuse a deadlock of 10,000 owners",
+                List.of(ours),
+                List.of(1),
+                false,
+                o -> List.of(
+                        atMost(
+                                10,
+                                "ms",
+                                "deadlock of 10,000 owners refused, first time",
+                                o.first().p50() / MICROS_PER_MILLI),
+                        atMost(2, "ms", "the same, warm", o.median(ours, 1, Window::p50) / MICROS_PER_MILLI)));
+    }
 
-    /** All rows. */
-    static final List<Contest> ALL_CONTESTS = List.of(
-            new Contest(
-                    "Lock and unlock",
-                    "5 × Hazelcast CP",
-                    List.of(
-                            ours("Sinkron", "Locks", "on the disks of two of three nodes, fenced"),
-                            peer("Hazelcast CP", "HazelcastLocks", "in the memory of two of three nodes, fenced"),
-                            onRedis(peer("Redisson", "RedissonLocks", "in one Redis server's memory"))),
-                    ALL),
-            new Contest(
-                    "Replicated commands",
-                    "the speed of jgroups-raft's bare counter",
-                    List.of(
-                            new Entry(
-                                    "Sinkron (lock and unlock are two)",
-                                    OURS + "Locks",
-                                    "on the disks of two of three nodes",
-                                    2,
-                                    false),
-                            peer("jgroups-raft counter", "JGroupsCounter", "on the disks of two of three nodes")),
-                    ALL),
-            new Contest(
-                    "Send, receive and acknowledge a message of 100 bytes, 8 queues",
-                    "3 × Redisson without acknowledgement",
-                    List.of(
-                            ours("Sinkron, replicated", "Queues", "on the disks of two of three nodes"),
-                            onRedis(ours("Sinkron on Redis", "RedisQueues", "in Redis, which syncs once a second")),
-                            onRedis(peer("Redisson, with acknowledgement", "RedissonAcknowledged", "the same")),
-                            onRedis(peer(
-                                    "Redisson, without", "RedissonQueues", "the same; lost if the consumer dies"))),
-                    List.of(1, 256)),
-            new Contest(
-                    "Send, receive and acknowledge a message of 100 bytes, a queue for each of 256 callers",
-                    "2 × Redisson with acknowledgement",
-                    List.of(
-                            onRedis(ours("Sinkron on Redis", "RedisOwnQueues", "in Redis, which syncs once a second")),
-                            onRedis(peer("Redisson, with acknowledgement", "RedissonOwnQueues", "the same"))),
-                    List.of(256)),
-            new Contest(
-                    "Send, receive and acknowledge 64 messages of 100 bytes together",
-                    "0.8 × a bare loop over Redis streams",
-                    List.of(
-                            onRedis(ours("Sinkron on Redis", "RedisBatches", "in Redis, which syncs once a second")),
-                            new Entry(
-                                    "Redis streams, Lettuce alone",
-                                    "io.sinkron.benchmarks.report.RedisStreams",
-                                    "the same",
-                                    1,
-                                    true)),
-                    List.of(1, 8)),
-            new Contest(
-                    "Write at one node, read at the two others",
-                    "1.5 × Infinispan",
-                    List.of(
-                            ours("Sinkron", "SharedWrites", "reads are linearizable, copies local"),
-                            peer("Infinispan", "InfinispanWrites", "replicated synchronously"),
-                            peer("Hazelcast map", "HazelcastWrites", "a backup each, reads ask the owner")),
-                    List.of(1, 64)),
-            new Contest(
-                    "Read a line that another node has",
-                    "modified lines at 0.7 × clean ones",
-                    List.of(
-                            ours("Sinkron, modified there", "ModifiedReads", "written back, then shared"),
-                            ours("Sinkron, clean", "CleanReads", "from main memory")),
-                    List.of(1, 64)),
-            new Contest(
-                    "1 000 hits of a local cache",
-                    "1.5 × Caffeine's time",
-                    List.of(
-                            ours("Sinkron, named cache", "Hits", "linearizable"),
-                            ours("Caffeine", "CaffeineHits", "this process only"),
-                            ours("ConcurrentHashMap", "MapHits", "this process only")),
-                    List.of(1)));
+    private static Contest http() {
+        Entry pair = Entry.of("lock and unlock, two requests", Servers.Locks.class, ON_DISKS);
+        Entry get = Entry.of("GET /cache/k", Servers.Reads.class, "a hit of the node's cache");
+        return new Contest(
+                "http",
+                "Requests to three server processes",
+                List.of(pair, get),
+                WIDTHS,
+                true,
+                o -> List.of(atLeast(
+                        0.5, "lock pairs over HTTP, beside `GET /cache/k`", o.speed(pair, 256) / o.speed(get, 256))));
+    }
+
+    private static Contest queues() {
+        Entry ours = Entry.of("Sinkron, replicated", Sinkrons.Queues.class, ON_DISKS);
+        Entry onRedis = Entry.of("Sinkron on Redis", Sinkrons.RedisQueues.class, IN_REDIS);
+        Entry acknowledged =
+                Entry.peer("Redisson with ack", "RedissonAcknowledged", IN_REDIS + "; no timeouts or retries");
+        Entry plain = Entry.peer("Redisson without ack", "RedissonQueues", IN_REDIS + "; lost if the consumer dies");
+        return new Contest(
+                "queues",
+                "Send, receive and acknowledge a message of 100 bytes, 8 queues",
+                List.of(ours, onRedis, acknowledged, plain),
+                WIDTHS,
+                true,
+                o -> List.of(
+                        atLeast(
+                                3,
+                                "queue cycles in the replicated store, beside Redisson without ack",
+                                o.speed(ours, 256) / o.speed(plain, 256)),
+                        atLeast(
+                                3,
+                                "queue cycles in Redis, 8 queues, beside Redisson without ack",
+                                o.speed(onRedis, 256) / o.speed(plain, 256))));
+    }
+
+    private static Contest ownQueues() {
+        Entry ours = Entry.of("Sinkron on Redis", Sinkrons.RedisOwnQueues.class, IN_REDIS);
+        Entry redisson = Entry.peer("Redisson with ack", "RedissonOwnQueues", IN_REDIS + "; no timeouts or retries");
+        return new Contest(
+                "own-queues",
+                "Send, receive and acknowledge, a queue for each of 256 callers",
+                List.of(ours, redisson),
+                List.of(256),
+                false,
+                o -> List.of(atLeast(
+                        2,
+                        "queue cycles in Redis, 256 queues, beside Redisson with ack",
+                        o.speed(ours, 256) / o.speed(redisson, 256))));
+    }
+
+    private static Contest batches() {
+        Entry ours = Entry.of("Sinkron on Redis", Sinkrons.RedisBatches.class, IN_REDIS);
+        Entry streams = Entry.of("Redis streams, Lettuce alone", RedisStreams.class, IN_REDIS);
+        return new Contest(
+                "batches",
+                "Send, receive and acknowledge 64 messages together",
+                List.of(ours, streams),
+                List.of(1, 8),
+                false,
+                o -> List.of(atLeast(
+                        0.8,
+                        "batches of 64 in Redis, beside a bare loop over streams",
+                        o.speed(ours, 8) / o.speed(streams, 8))));
+    }
+
+    private static Contest invalidations() {
+        Entry ours = Entry.of(
+                "Sinkron", Sinkrons.Invalidations.class, "both copies are gone, and a second node has the value");
+        Entry infinispan = Entry.peer(
+                "Infinispan, invalidation",
+                "InfinispanWrites$Invalidating",
+                "both copies are gone; only the writer has the value");
+        Entry hazelcast = Entry.peer(
+                "Hazelcast near cache",
+                "HazelcastWrites$Invalidating",
+                "two members have the value; the copies go later");
+        return new Contest(
+                "invalidations",
+                "Write a line of which two other nodes have copies",
+                List.of(ours, infinispan, hazelcast),
+                WIDTHS,
+                false,
+                o -> List.of(
+                        atLeast(
+                                1.5,
+                                "write that invalidates two copies, beside Infinispan",
+                                o.speed(ours, 256) / o.speed(infinispan, 256)),
+                        atLeast(1.5, "the same, beside Hazelcast", o.speed(ours, 256) / o.speed(hazelcast, 256))));
+    }
+
+    private static Contest sharedWrites() {
+        return new Contest(
+                "shared-writes",
+                "Write at one node, then read at the two others",
+                List.of(
+                        Entry.of("Sinkron", Sinkrons.SharedWrites.class, "linearizable; readers fetch the value"),
+                        Entry.peer(
+                                "Infinispan, replicated",
+                                "InfinispanWrites$Replicating",
+                                "the write has brought the value to all"),
+                        Entry.peer("Hazelcast map", "HazelcastWrites$Plain", "one backup; reads ask the owner")),
+                WIDTHS,
+                true,
+                o -> List.of());
+    }
+
+    private static Contest remoteReads() {
+        Entry modified = Entry.of(
+                "Sinkron, modified elsewhere", Sinkrons.ModifiedReads.class, "from the writer, which writes it back");
+        Entry clean = Entry.of("Sinkron, clean", Sinkrons.CleanReads.class, "from main memory");
+        return new Contest(
+                "misses",
+                "Read a line that this node doesn't have",
+                List.of(modified, clean),
+                WIDTHS,
+                false,
+                o -> List.of(atLeast(
+                        0.7,
+                        "read of a line that another node has modified, beside a clean miss",
+                        o.speed(modified, 256) / o.speed(clean, 256))));
+    }
+
+    private static Contest hits() {
+        Entry ours = Entry.of("Sinkron, named cache", Sinkrons.Hits.class, "linearizable");
+        Entry ticks = Entry.of(
+                "Sinkron, ReadMode.TICK", Sinkrons.TickHits.class, "linearizable unless the process is paused");
+        Entry caffeine = Entry.of("Caffeine", Sinkrons.CaffeineHits.class, "this process only");
+        Entry map = Entry.of("ConcurrentHashMap", Sinkrons.MapHits.class, "this process only");
+        return new Contest(
+                "hits",
+                "1,000 hits of a local cache",
+                List.of(ours, ticks, caffeine, map),
+                List.of(1),
+                false,
+                o -> List.of(
+                        atMost(
+                                1.5,
+                                "×",
+                                "time of a hit of a named cache, beside Caffeine",
+                                o.speed(caffeine, 1) / o.speed(ours, 1)),
+                        atMost(1.5, "×", "the same with `ReadMode.TICK`", o.speed(caffeine, 1) / o.speed(ticks, 1)),
+                        atMost(
+                                0,
+                                "B",
+                                "allocated by a hit",
+                                Math.rint(o.median(ours, 1, Window::callerBytes) / Sinkrons.HITS))));
+    }
 }

@@ -1,5 +1,7 @@
 package io.sinkron.benchmarks.report;
 
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -16,12 +18,16 @@ final class Load {
     private static final long LONGEST_NANOS = 60_000_000_000L;
     private static final double NANOS_PER_MICRO = 1_000;
     private static final double NANOS_PER_SECOND = 1e9;
+    private static final ThreadMXBean THREADS = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
 
     private final Contender contender;
     private final AtomicLong numbers = new AtomicLong();
     private Recorder times;
     private AtomicLong failed;
+    private final AtomicLong callerBytes = new AtomicLong();
     private volatile long endNanos;
+    /** The number of the first operation that isn't prepared. */
+    private volatile long endNumber = Long.MAX_VALUE;
 
     Load(Contender contender) {
         this.contender = contender;
@@ -32,35 +38,43 @@ final class Load {
      *
      * @param inFlight operations at a time; the bound of an open loop
      * @param rate operations a second in an open loop; 0 for a closed one
+     * @param millis the length of the window; 0 for a single operation
      */
     Window run(int inFlight, double rate, long millis) throws InterruptedException {
         times = new Recorder(LONGEST_NANOS, 3);
         failed = new AtomicLong();
-        long begin = System.nanoTime();
-        endNanos = begin + millis * 1_000_000;
-        if (rate > 0) {
-            open(inFlight, rate, begin);
-        } else {
-            closed(inFlight);
-        }
+        callerBytes.set(0);
+        long spent = 0;
+        long length = millis == 0 ? LONGEST_NANOS : millis * 1_000_000;
+        do {
+            long first = numbers.get();
+            boolean isRound = contender.prepare(first);
+            endNumber = millis == 0 ? first + 1 : isRound ? first + Contender.ROUND : Long.MAX_VALUE;
+            long begin = System.nanoTime();
+            endNanos = begin + length - spent;
+            if (rate > 0) {
+                open(inFlight, rate, begin);
+            } else {
+                closed(inFlight);
+            }
+            spent += System.nanoTime() - begin;
+        } while (millis > 0 && spent < length);
         Histogram all = times.getIntervalHistogram();
-        double seconds = (System.nanoTime() - begin) / NANOS_PER_SECOND;
+        double seconds = spent / NANOS_PER_SECOND;
         return new Window(
                 all.getTotalCount() / seconds,
                 all.getValueAtPercentile(50) / NANOS_PER_MICRO,
                 all.getValueAtPercentile(99) / NANOS_PER_MICRO,
                 all.getValueAtPercentile(99.9) / NANOS_PER_MICRO,
+                (double) callerBytes.get() / Math.max(1, all.getTotalCount()),
                 failed.get());
     }
 
     private void closed(int inFlight) throws InterruptedException {
         CountDownLatch ended = new CountDownLatch(inFlight);
-        List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < inFlight; i++) {
             if (contender.isBlocking() || inFlight == 1) {
-                Thread thread = new Thread(() -> blocking(ended), "load-" + i);
-                threads.add(thread);
-                thread.start();
+                new Thread(() -> blocking(ended), "load-" + i).start();
             } else {
                 chained(ended);
             }
@@ -69,7 +83,7 @@ final class Load {
     }
 
     private void blocking(CountDownLatch ended) {
-        while (System.nanoTime() - endNanos < 0) {
+        while (System.nanoTime() - endNanos < 0 && numbers.get() < endNumber) {
             long begin = System.nanoTime();
             try {
                 contender
@@ -81,12 +95,13 @@ final class Load {
                 failed.incrementAndGet();
             }
         }
+        callerBytes.addAndGet(THREADS.getCurrentThreadAllocatedBytes());
         ended.countDown();
     }
 
     /** Operations that end at once go on in this loop, the others where they end. */
     private void chained(CountDownLatch ended) {
-        while (System.nanoTime() - endNanos < 0) {
+        while (System.nanoTime() - endNanos < 0 && numbers.get() < endNumber) {
             long begin = System.nanoTime();
             try {
                 var operation = contender.operate(numbers.getAndIncrement()).toCompletableFuture();

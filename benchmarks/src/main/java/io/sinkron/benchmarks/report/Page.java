@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -13,87 +15,80 @@ final class Page {
     private static final int BAR_HEIGHT = 22;
     private static final int LABEL_WIDTH = 250;
     private static final int BARS_WIDTH = 430;
+    private static final String GOALS = "<!-- produced: goals -->";
+    private static final String DETAILS = "<!-- produced: contests -->";
+    private static final String END = "<!-- end -->";
 
-    private final Path file;
-    private final List<String> lines = new ArrayList<>();
+    private final List<String> goals = new ArrayList<>(List.of("| work | goal | measured | |", "|---|---|---|---|"));
+    private final List<String> details = new ArrayList<>();
+    private final Map<String, String> charts = new LinkedHashMap<>();
 
-    /** @param file the page; charts go beside it, in a folder {@code charts} */
-    Page(Path file) {
-        this.file = file;
+    /** Returns the table of goals. */
+    List<String> goals() {
+        return List.copyOf(goals);
     }
 
-    void begin(String date, Limits limits, List<String> missing) {
-        lines.add("# Sinkron beside others");
-        lines.add("");
-        lines.add(String.format(
-                Locale.ROOT,
-                "Measured on %s with Java %s on %s, %d processors. Each system ran in a JVM of its own with a heap of 1 GiB; three nodes of a cluster share that process and talk over loopback. The systems took turns, window by window, so that"
-                        + " other work on the machine met all of them. Tables have the median window, with the slowest and the fastest.",
-                date,
-                System.getProperty("java.version"),
-                System.getProperty("os.name") + " " + System.getProperty("os.version"),
-                Runtime.getRuntime().availableProcessors()));
-        lines.add("");
-        lines.add(String.format(
-                Locale.ROOT,
-                "In the same minutes the disk took %.0f µs to sync 4 KiB, and a byte %.0f µs to another thread and back over TCP.",
-                limits.forceMicros(),
-                limits.roundTripMicros()));
-        if (!missing.isEmpty()) {
-            lines.add("");
-            lines.add("Not measured in this run: " + String.join(", ", missing) + ".");
-        }
-        lines.add("");
-        lines.add(
-                "Written by `java -jar benchmarks/target/benchmarks.jar report`, which also says how to bring the other systems.");
+    void add(Goal goal) {
+        goals.add(goal.row());
     }
 
-    void add(Contest contest, List<Result> results) throws IOException {
-        lines.add("");
-        lines.add("## " + contest.name());
-        lines.add("");
-        int most = results.stream().mapToInt(Result::inFlight).max().orElse(1);
-        String name = contest.name().toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-") + ".svg";
-        chart(
-                name,
-                results.stream()
-                        .filter(result -> result.inFlight() == most && result.rate() == 0)
-                        .toList());
-        lines.add("![" + contest.name() + "](charts/" + name + ")");
-        lines.add("");
-        lines.add("| system | an answer means | in flight | a second | beside Sinkron | p50 | p99 | p99.9 |");
-        lines.add("|---|---|---|---|---|---|---|---|");
-        for (Result result : results) {
-            Result ours = results.stream()
-                    .filter(other -> other.inFlight() == result.inFlight() && other.rate() == result.rate())
-                    .findFirst()
-                    .orElseThrow();
-            lines.add(row(result, commands(result) / commands(ours)));
+    void add(Contest contest, Outcome outcome) {
+        contest.goals().apply(outcome).forEach(this::add);
+        details.addAll(List.of("", "### " + contest.title(), ""));
+        int most = Collections.max(contest.inFlight());
+        List<Result> widest = outcome.results().stream()
+                .filter(result -> result.inFlight() == most && result.rate() == 0)
+                .toList();
+        if (widest.size() > 1) {
+            charts.put(contest.name() + ".svg", chart(widest));
+            details.addAll(
+                    List.of("![Operations a second at " + most + " in flight](charts/" + contest.name() + ".svg)", ""));
         }
-        lines.add("");
-        lines.add("Goal: " + contest.goal() + ".");
+        details.addAll(List.of(
+                "| system | in flight | a second (slowest to fastest) | beside the first | p50 | p99 | p99.9 |",
+                "|---|---|---|---|---|---|---|"));
+        for (int i = 0; i < outcome.results().size(); i++) {
+            Result result = outcome.results().get(i);
+            Result first = outcome.results().get(i - i % widest.size());
+            details.add(
+                    row(result, result.perSecond().median() / first.perSecond().median()));
+        }
+        details.add("");
+        widest.stream()
+                .map(Result::entry)
+                .filter(entry -> !entry.promise().isEmpty())
+                .forEach(entry -> details.add("- " + entry.name() + ": " + entry.promise() + "."));
+        Limits limits = outcome.limits();
+        details.add(String.format(
+                Locale.ROOT,
+                "- The machine: %s to sync 4 KiB, %s for a round trip over loopback%s.",
+                time(limits.forceMicros()),
+                time(limits.roundTripMicros()),
+                limits.scriptsPerSecond() == 0
+                        ? ""
+                        : String.format(
+                                Locale.ROOT, ", %,.0f empty Redis scripts a second", limits.scriptsPerSecond())));
     }
 
     void addMemory(Map<String, Double> bytes) {
-        lines.addAll(List.of("", "## " + RedisMemory.NAME, "", "| | bytes a message |", "|---|---|"));
-        bytes.forEach((name, each) -> lines.add(String.format(Locale.ROOT, "| %s | %.0f |", name, each)));
-        lines.addAll(List.of("", "Goal: the body and 250 bytes."));
-    }
-
-    private static double commands(Result result) {
-        return result.perSecond().median() * result.entry().commands();
+        details.addAll(List.of("", "### " + RedisMemory.NAME, "", "| | bytes a message |", "|---|---|"));
+        bytes.forEach((name, each) -> details.add(String.format(Locale.ROOT, "| %s | %.0f |", name, each)));
+        add(Goal.atMost(
+                250,
+                "B",
+                "memory of a message in Redis, beyond its body",
+                bytes.get(RedisMemory.OURS) - Sinkrons.VALUE.length));
     }
 
     private static String row(Result result, double ratio) {
         Result.Spread speed = result.perSecond();
         String load = result.rate() == 0
                 ? Integer.toString(result.inFlight())
-                : String.format(Locale.ROOT, "%,.0f a second", result.rate());
+                : String.format(Locale.ROOT, "fixed rate, %,.0f", result.rate());
         return String.format(
                 Locale.ROOT,
-                "| %s | %s | %s | **%,.0f** (%,.0f to %,.0f)%s | %.2f × | %s | %s | %s |",
+                "| %s | %s | **%,.0f** (%,.0f to %,.0f)%s | %.2f × | %s | %s | %s |",
                 result.entry().name(),
-                result.entry().promise(),
                 load,
                 speed.median(),
                 speed.min(),
@@ -111,7 +106,7 @@ final class Page {
                 : String.format(Locale.ROOT, "%.1f ms", micros / 1_000);
     }
 
-    private void chart(String name, List<Result> results) throws IOException {
+    private static String chart(List<Result> results) {
         double most = results.stream()
                 .mapToDouble(result -> result.perSecond().max())
                 .max()
@@ -145,11 +140,30 @@ final class Page {
                     y + 12,
                     speed.median()));
         }
-        Path folder = Files.createDirectories(file.toAbsolutePath().resolveSibling("charts"));
-        Files.writeString(folder.resolve(name), svg.append("</svg>\n"));
+        return svg.append("</svg>\n").toString();
     }
 
-    void write() throws IOException {
-        Files.write(file, lines);
+    /** Writes the page, and the charts into a folder {@code charts} beside it. Text outside the page's markers stays. */
+    void write(Path file, List<String> conditions) throws IOException {
+        Path folder = Files.createDirectories(file.toAbsolutePath().resolveSibling("charts"));
+        for (Map.Entry<String, String> chart : charts.entrySet()) {
+            Files.writeString(folder.resolve(chart.getKey()), chart.getValue());
+        }
+        List<String> page = new ArrayList<>(Files.exists(file) ? Files.readAllLines(file) : List.of("# Benchmarks"));
+        List<String> summary = new ArrayList<>(conditions);
+        summary.add("");
+        summary.addAll(goals);
+        replace(page, GOALS, summary);
+        replace(page, DETAILS, details);
+        Files.write(file, page);
+    }
+
+    private static void replace(List<String> page, String marker, List<String> lines) {
+        if (!page.contains(marker)) {
+            page.addAll(List.of("", marker, END));
+        }
+        List<String> rest = page.subList(page.indexOf(marker) + 1, page.size());
+        rest.subList(0, rest.indexOf(END)).clear();
+        rest.addAll(0, lines);
     }
 }

@@ -22,6 +22,7 @@ import java.util.Optional;
 /** How much of Redis' memory a stored message takes. */
 final class RedisMemory {
     static final String NAME = "Memory of a message of 100 bytes in Redis";
+    static final String OURS = "Sinkron on Redis";
 
     private static final int MESSAGES = 100_000;
     private static final int BATCH = 1_000;
@@ -54,7 +55,7 @@ final class RedisMemory {
             QueueStore store = stores.queueStore();
             run(store, new QueueOp.Claim());
             List<NewMessage> messages = Collections.nCopies(BATCH, NewMessage.of(Bytes.wrap(Sinkrons.VALUE)));
-            bytes.put("Sinkron on Redis", each(redis, i -> {
+            bytes.put(OURS, each(redis, i -> {
                 Bytes nonce = Bytes.wrap(ByteBuffer.allocate(16).putLong(i).array());
                 run(store, new QueueOp.Enqueue(messages, Optional.empty(), nonce));
             }));

@@ -1,22 +1,31 @@
 package io.sinkron.benchmarks.report;
 
+import io.lettuce.core.RedisClient;
+import io.sinkron.benchmarks.LoopbackCluster;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Runs all contests and writes the page.
+ * Runs the contests and writes the page. A run with all contests and all systems replaces the measurements in
+ * {@code docs/benchmarks.md}; any other one writes to {@code benchmarks/target/report}. {@code --short} has fewer and
+ * shorter windows, and leaves out 64 in flight, the fixed rates and the growth.
  *
  * <pre>
  * report [--short] [--only=EXPRESSION] [--redis=URI] [--out=FILE]
@@ -27,20 +36,22 @@ public final class Report {
     private static final double OPEN_PART = 0.7;
 
     private static final int OPEN_IN_FLIGHT = 256;
+    private static final Path PUBLISHED = Path.of("docs", "benchmarks.md");
+    private static final Path SCRATCH = Path.of("benchmarks", "target", "report");
 
     private final PrintStream out;
     private final int rounds;
     private final long windowMillis;
     private final long warmUpMillis;
     private final boolean isShort;
-    private final List<String> missing = new ArrayList<>();
+    private final Set<String> missing = new LinkedHashSet<>();
 
     private Report(PrintStream out, boolean isShort) {
         this.out = out;
         this.isShort = isShort;
-        this.rounds = isShort ? 3 : 7;
-        this.windowMillis = isShort ? 2_000 : 5_000;
-        this.warmUpMillis = isShort ? 6_000 : 20_000;
+        this.rounds = isShort ? 3 : 5;
+        this.windowMillis = isShort ? 1_000 : 2_000;
+        this.warmUpMillis = isShort ? 10_000 : 20_000;
     }
 
     /** Runs the report; the arguments are those above. */
@@ -48,91 +59,143 @@ public final class Report {
         boolean isShort = false;
         Pattern only = Pattern.compile("");
         String redis = "";
-        Path file = Path.of("benchmarks/target/report/benchmarks.md");
+        Optional<Path> file = Optional.empty();
         for (String argument : arguments) {
             String[] parts = argument.split("=", 2);
-            switch (parts[0]) {
+            switch (parts.length == 1 ? argument : parts[0] + "=") {
                 case "--short" -> isShort = true;
-                case "--only" -> only = Pattern.compile(parts[1], Pattern.CASE_INSENSITIVE);
-                case "--redis" -> redis = parts[1];
-                case "--out" -> file = Path.of(parts[1]);
+                case "--only=" -> only = Pattern.compile(parts[1], Pattern.CASE_INSENSITIVE);
+                case "--redis=" -> redis = parts[1];
+                case "--out=" -> file = Optional.of(Path.of(parts[1]));
                 default -> {
                     System.err.println("report [--short] [--only=EXPRESSION] [--redis=URI] [--out=FILE]");
                     System.exit(2);
                 }
             }
         }
-        Files.createDirectories(file.toAbsolutePath().getParent());
+        Files.createDirectories(SCRATCH);
         try (RedisProcess server = redis.isEmpty() ? RedisProcess.start() : new RedisProcess(redis)) {
             new Report(System.out, isShort).run(only, server.uri(), file);
         }
     }
 
-    private void run(Pattern only, String redis, Path file) throws IOException {
-        Limits limits = Limits.measure();
-        Page page = new Page(file);
-        List<Contest> contests = Contest.ALL_CONTESTS.stream()
-                .filter(contest -> only.matcher(contest.name()).find())
-                .toList();
-        List<List<Result>> results = new ArrayList<>();
+    private void run(Pattern only, String redis, Optional<Path> chosen) throws IOException, InterruptedException {
+        Page page = new Page();
+        List<Contest> contests = new ArrayList<>(Contest.comparisons());
+        if (!isShort || !only.pattern().isEmpty()) {
+            contests.addAll(Contest.growth());
+        }
         for (Contest contest : contests) {
-            out.println(contest.name());
-            results.add(run(contest, redis, file.resolveSibling("systems.log")));
+            if (only.matcher(contest.name()).find()) {
+                out.println(contest.name() + ": " + contest.title());
+                List<Entry> entries = runnable(contest, redis);
+                if (!entries.isEmpty()) {
+                    page.add(contest, run(contest, entries, redis));
+                }
+            }
         }
-        page.begin(
-                LocalDate.now().toString(), limits, missing.stream().distinct().toList());
-        for (int i = 0; i < contests.size(); i++) {
-            page.add(contests.get(i), results.get(i));
-        }
-        if (!redis.isEmpty() && only.matcher(RedisMemory.NAME).find()) {
+        if (!redis.isEmpty() && only.matcher("memory").find()) {
             page.addMemory(RedisMemory.measure(redis));
         }
-        page.write();
+        if (Files.exists(Servers.JAR) && only.matcher("rest").find()) {
+            out.println("rest: Three idle server processes");
+            try (Servers servers = new Servers()) {
+                Thread.sleep(3 * warmUpMillis);
+                page.add(Goal.atMost(
+                        0.5,
+                        "%",
+                        "share of a core that the busiest of three idle servers uses",
+                        servers.busiestPercent(2 * warmUpMillis)));
+            }
+        }
+        boolean isWhole = !isShort && only.pattern().isEmpty() && missing.isEmpty() && Files.exists(PUBLISHED);
+        Path file = chosen.orElse(isWhole ? PUBLISHED : SCRATCH.resolve("benchmarks.md"));
+        page.write(file, conditions(redis));
+        page.goals().forEach(out::println);
         out.println("The report is in " + file);
     }
 
-    private List<Result> run(Contest contest, String redis, Path log) throws IOException {
-        List<Contest.Entry> entries = new ArrayList<>();
+    private List<String> conditions(String redis) throws IOException {
+        List<String> lines = new ArrayList<>();
+        lines.add(String.format(
+                Locale.ROOT,
+                "Measured on %s with Java %s on %s (%s), %d processors.",
+                LocalDate.now(),
+                System.getProperty("java.version"),
+                System.getProperty("os.name"),
+                System.getProperty("os.arch"),
+                Runtime.getRuntime().availableProcessors()));
+        lines.add(String.format(
+                Locale.ROOT,
+                "Each system warmed up for %d s; each figure is the median of %d windows of %d s.",
+                warmUpMillis / 1_000,
+                rounds,
+                windowMillis / 1_000));
+        try (InputStream versions = Report.class.getResourceAsStream("versions.txt")) {
+            lines.addAll(new String(versions.readAllBytes(), StandardCharsets.UTF_8)
+                    .lines()
+                    .toList());
+        }
+        if (!redis.isEmpty()) {
+            try (RedisClient client = RedisClient.create(redis)) {
+                lines.add(
+                        client.connect().sync().info("server").replaceAll("(?s).*redis_version:(\\S+).*", "Redis $1."));
+            }
+        }
+        if (!missing.isEmpty()) {
+            lines.add("Not measured in this run: " + String.join(", ", missing) + ".");
+        }
+        return lines;
+    }
+
+    private List<Entry> runnable(Contest contest, String redis) {
+        List<Entry> entries = new ArrayList<>();
+        for (Entry entry : contest.contenders()) {
+            entry.obstacle(!redis.isEmpty())
+                    .ifPresentOrElse(why -> missing.add(entry.name() + " (" + why + ")"), () -> entries.add(entry));
+        }
+        return entries;
+    }
+
+    private Outcome run(Contest contest, List<Entry> entries, String redis) throws IOException {
         List<Worker> workers = new ArrayList<>();
         try {
-            for (Contest.Entry entry : contest.contenders()) {
-                if (!entry.isBuiltIn()) {
-                    missing.add(entry.name() + " (build with -Ppeers)");
-                } else if (entry.needsRedis() && redis.isEmpty()) {
-                    missing.add(entry.name() + " (no redis-server on the path)");
-                } else {
-                    workers.add(Worker.start(entry.type(), redis, log));
-                    entries.add(entry);
+            for (Entry entry : entries) {
+                workers.add(Worker.start(entry, redis, SCRATCH.resolve("systems.log")));
+            }
+            Window first = workers.get(0).run(1, 0, 0);
+            int widest = Collections.max(contest.inFlight());
+            for (Worker worker : workers) {
+                // Compilers get little processor time under full load; they catch up while one call runs at a time.
+                worker.run(widest, 0, warmUpMillis / 2);
+                worker.run(1, 0, warmUpMillis / 4);
+                worker.run(widest, 0, warmUpMillis / 4);
+            }
+            Limits limits = Limits.measure(entries.stream().anyMatch(Entry::needsRedis) ? redis : "");
+            List<Result> results = new ArrayList<>();
+            for (int width : contest.inFlight()) {
+                if (!isShort || width == 1 || width == widest) {
+                    results.addAll(windows(entries, workers, width, 0));
                 }
             }
-            List<Result> results = new ArrayList<>();
-            List<Integer> widths = isShort
-                    ? List.of(1, contest.inFlight().get(contest.inFlight().size() - 1)).stream()
-                            .distinct()
-                            .toList()
-                    : contest.inFlight();
-            for (Worker worker : workers) {
-                worker.run(widths.get(widths.size() - 1), 0, warmUpMillis);
-            }
-            for (int width : widths) {
-                results.addAll(windows(entries, workers, width, 0));
-            }
-            if (!isShort) {
+            if (!isShort && contest.hasOpenLoop()) {
                 double slowest = results.stream()
-                        .filter(result -> result.inFlight() == widths.get(widths.size() - 1))
+                        .filter(result -> result.inFlight() == widest)
                         .mapToDouble(result -> result.perSecond().median())
                         .min()
                         .orElseThrow();
                 results.addAll(windows(entries, workers, OPEN_IN_FLIGHT, OPEN_PART * slowest));
             }
-            return results;
+            return new Outcome(limits, first, results);
         } finally {
-            workers.forEach(Worker::close);
+            for (Worker worker : workers) {
+                worker.close();
+            }
         }
     }
 
     /** The contenders take turns, so that whatever else the machine does meets all of them. */
-    private List<Result> windows(List<Contest.Entry> entries, List<Worker> workers, int inFlight, double rate)
+    private List<Result> windows(List<Entry> entries, List<Worker> workers, int inFlight, double rate)
             throws IOException {
         List<List<Window>> windows = new ArrayList<>();
         entries.forEach(entry -> windows.add(new ArrayList<>()));
@@ -175,10 +238,7 @@ public final class Report {
             if (!isThere) {
                 return new RedisProcess("");
             }
-            int port;
-            try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                port = free.getLocalPort();
-            }
+            int port = LoopbackCluster.freePorts(1).get(0);
             RedisProcess server = new RedisProcess("redis://127.0.0.1:" + port);
             server.directory = Files.createTempDirectory("sinkron-redis");
             server.process = new ProcessBuilder(
@@ -227,12 +287,7 @@ public final class Report {
             }
             process.destroy();
             process.onExit().join();
-            try (var files = Files.walk(directory)) {
-                for (Path file :
-                        files.sorted(java.util.Comparator.reverseOrder()).toList()) {
-                    Files.deleteIfExists(file);
-                }
-            }
+            LoopbackCluster.deleteTree(directory);
         }
     }
 }

@@ -11,7 +11,7 @@ import java.util.function.ToDoubleFunction;
  * @param rate operations a second in an open loop; 0 for a closed one
  * @param windows one a round, in order
  */
-record Result(Contest.Entry entry, int inFlight, double rate, List<Window> windows) {
+record Result(Entry entry, int inFlight, double rate, List<Window> windows) {
     /** Minimum, median and maximum. */
     record Spread(double min, double median, double max) {}
 

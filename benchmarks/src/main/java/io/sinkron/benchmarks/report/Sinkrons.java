@@ -6,10 +6,12 @@ import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
+import io.sinkron.benchmarks.LockTableApply;
 import io.sinkron.benchmarks.LoopbackCluster;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
+import io.sinkron.cache.ReadMode;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.queue.ClientQueues;
 import io.sinkron.queue.ClientQueues.ClientMessage;
@@ -30,13 +32,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.LongStream;
 
 /** Sinkron at each kind of work: three nodes in one process, over loopback TCP, every log synced to disk. And what a cache in one process costs. */
 public final class Sinkrons {
-    private static final int LOCKS = 1_024;
+    static final int LOCKS = 1_024;
     private static final int QUEUES = 8;
     private static final int KEYS = 1_024;
-    private static final int HITS = 1_000;
+    static final int HITS = 1_000;
     static final byte[] VALUE = new byte[100];
 
     /** Messages that are sent, received and acknowledged together. */
@@ -54,7 +57,11 @@ public final class Sinkrons {
         private final LoopbackCluster cluster;
 
         OnCluster(Consumer<Sinkron.Builder> more) throws IOException {
-            cluster = new LoopbackCluster(more);
+            this(3, more);
+        }
+
+        OnCluster(int size, Consumer<Sinkron.Builder> more) throws IOException {
+            cluster = new LoopbackCluster(size, more);
         }
 
         /** The nodes take turns. */
@@ -73,10 +80,9 @@ public final class Sinkrons {
     }
 
     /** Takes an exclusive lock and gives it back. */
-    public static final class Locks extends OnCluster {
-        /** Starts the nodes. */
-        public Locks() throws IOException {
-            super(builder -> {});
+    private abstract static class LockPairs extends OnCluster {
+        LockPairs(int nodes) throws IOException {
+            super(nodes, builder -> {});
         }
 
         @Override
@@ -86,6 +92,55 @@ public final class Sinkrons {
                     .maxWait(Duration.ofSeconds(30));
             return node(number).locks().withLockAsync(request, lock -> CompletableFuture.completedFuture(null));
         }
+    }
+
+    /** Lock pairs on three nodes. */
+    public static final class Locks extends LockPairs {
+        /** Starts the nodes. */
+        public Locks() throws IOException {
+            super(3);
+        }
+    }
+
+    /** Lock pairs on any number of nodes. */
+    public static final class ManyNodes extends LockPairs {
+        /** Starts the nodes. */
+        public ManyNodes(int nodes) throws IOException {
+            super(nodes);
+        }
+    }
+
+    /** Lock pairs while other locks stay held. */
+    public static final class AmongHeldLocks extends LockPairs {
+        /** Starts the nodes and takes the other locks. */
+        public AmongHeldLocks(int held) throws IOException {
+            super(3);
+            Contender.forEach(
+                    held,
+                    i -> node(i).locks()
+                            .lockAsync(LockRequest.exclusive("held-" + i)
+                                    .owner("holder")
+                                    .maxWait(Duration.ofSeconds(30))));
+        }
+    }
+
+    /** An acquire that would close a cycle of 10,000 owners, applied to a lock table. */
+    public static final class Deadlocks implements Contender {
+        private final LockTableApply table = new LockTableApply();
+
+        /** Builds the chain. */
+        public Deadlocks() {
+            table.setUp();
+        }
+
+        @Override
+        public CompletionStage<?> operate(long number) {
+            table.refuseACycleOfTenThousand();
+            return DONE;
+        }
+
+        @Override
+        public void close() {}
     }
 
     /** Sends a message, receives one and acknowledges it. */
@@ -105,7 +160,7 @@ public final class Sinkrons {
 
         @Override
         public CompletionStage<?> operate(long number) {
-            return cycle(number, (int) (number % QUEUES));
+            return cycle(number, (int) (number % queues.get(0).size()));
         }
 
         CompletionStage<?> cycle(long number, int index) {
@@ -122,6 +177,15 @@ public final class Sinkrons {
         /** Starts the nodes. */
         public Queues() throws IOException {
             super(QUEUES, builder -> {});
+        }
+    }
+
+    /** Any number of queues in the cluster's own store. */
+    public static final class ManyQueues extends QueueCycles {
+        /** Starts the nodes and uses each queue once. */
+        public ManyQueues(int count) throws IOException {
+            super(count, builder -> {});
+            Contender.forEach(count, this::operate);
         }
     }
 
@@ -221,19 +285,70 @@ public final class Sinkrons {
         }
     }
 
-    /** One node writes, another reads. */
+    /** One node writes a line that all have. */
+    public static final class Invalidations extends OnCaches {
+        /** Starts the nodes. */
+        public Invalidations() throws IOException {
+            Contender.forEach(ROUND, this::operate);
+        }
+
+        @Override
+        public boolean prepare(long first) {
+            Contender.forEach(3 * ROUND, i -> read(i / ROUND, i % ROUND));
+            return true;
+        }
+
+        @Override
+        public CompletionStage<?> operate(long number) {
+            return write(number, number % ROUND);
+        }
+    }
+
+    /** One node reads a line that another has just written. */
     public static final class ModifiedReads extends OnCaches {
         /** Starts the nodes. */
         public ModifiedReads() throws IOException {}
 
         @Override
+        public boolean prepare(long first) {
+            Contender.forEach(ROUND, i -> write(first + i, (first + i) % ROUND));
+            return true;
+        }
+
+        @Override
         public CompletionStage<?> operate(long number) {
-            long key = number % KEYS;
-            return write(number, key).thenCompose(written -> read(number + 1, key));
+            return read(number + 1, number % ROUND);
         }
     }
 
-    /** One node writes, and another reads what only main memory has. The difference to {@link ModifiedReads} is what a modified line costs. */
+    /** Writes a line and reads another, in the full cache of one node. Three nodes of the largest size need too much memory. */
+    public static final class ManyLines extends OnCluster {
+        /** A prime that spreads consecutive operations over the keys. */
+        private static final long STRIDE = 1_000_003;
+
+        private final CoherentCache<Long, Long> cache;
+        private final int lines;
+
+        /** Starts the node and fills the cache. */
+        public ManyLines(int lines) throws IOException {
+            super(1, builder -> builder.cacheCapacity(2 * lines, 4L << 30).stateBudget(3L << 30));
+            this.lines = lines;
+            cache = node(0).cache(CacheConfig.builder("work", Codec.longs(), Codec.longs())
+                    .maxEntries(2 * lines)
+                    .maxBytes(4L << 30)
+                    .build());
+            Contender.forEach(lines, key -> cache.putAsync(key, key, PutOptions.DEFAULT, PATIENT));
+        }
+
+        @Override
+        public CompletionStage<?> operate(long number) {
+            long key = number * STRIDE % lines;
+            return cache.putAsync(key, number, PutOptions.DEFAULT, PATIENT)
+                    .thenCompose(written -> cache.getAsync(lines - 1 - key, PATIENT));
+        }
+    }
+
+    /** One node reads a line that only main memory has. */
     public static final class CleanReads extends OnCaches {
         private static final int CLEAN_KEYS = 50_000;
         private static final int ENTRIES = 1_000;
@@ -258,15 +373,14 @@ public final class Sinkrons {
 
         @Override
         public CompletionStage<?> operate(long number) {
-            return write(number, number % KEYS)
-                    .thenCompose(written ->
-                            clean.get((int) ((number + 1) % clean.size())).getAsync(number % CLEAN_KEYS, PATIENT));
+            return clean.get((int) (number % clean.size())).getAsync(number % CLEAN_KEYS, PATIENT);
         }
     }
 
     private abstract static class LocalHits implements Contender {
         private final Function<Long, ?> cache;
         private final Runnable close;
+        private final Long[] keys = LongStream.range(0, KEYS).boxed().toArray(Long[]::new);
 
         LocalHits(Function<Long, ?> cache, Runnable close) {
             this.cache = cache;
@@ -276,7 +390,7 @@ public final class Sinkrons {
         @Override
         public CompletionStage<?> operate(long number) {
             for (int i = 0; i < HITS; i++) {
-                if (cache.apply((number * 31 + i * 7L) % KEYS) == null) {
+                if (cache.apply(keys[(int) ((number * 31 + i * 7L) % KEYS)]) == null) {
                     throw new IllegalStateException("no hit");
                 }
             }
@@ -302,15 +416,29 @@ public final class Sinkrons {
         }
 
         private Hits(Sinkron node) {
-            super(filled(node)::get, node::close);
+            super(filled(node, ReadMode.STRICT)::get, node::close);
         }
 
-        private static CoherentCache<Long, String> filled(Sinkron node) {
-            CoherentCache<Long, String> cache = node.cache("work", Codec.longs(), Codec.utf8());
+        private static CoherentCache<Long, String> filled(Sinkron node, ReadMode mode) {
+            CoherentCache<Long, String> cache = node.cache(CacheConfig.builder("work", Codec.longs(), Codec.utf8())
+                    .readMode(mode)
+                    .build());
             for (long i = 0; i < KEYS; i++) {
                 cache.put(i, TEXT);
             }
             return cache;
+        }
+    }
+
+    /** Hits of a named cache that don't read the clock. */
+    public static final class TickHits extends LocalHits {
+        /** Starts a node and fills the cache. */
+        public TickHits() {
+            this(Sinkron.inMemory());
+        }
+
+        private TickHits(Sinkron node) {
+            super(Hits.filled(node, ReadMode.TICK)::get, node::close);
         }
     }
 

@@ -3,20 +3,22 @@ package io.sinkron.benchmarks.report;
 import java.util.Locale;
 
 /**
- * What one contender did in one window of time.
+ * The measurements of one contender in one window of time.
  *
  * @param perSecond operations a second
  * @param p50 median time of an operation in microseconds
  * @param p99 99th percentile
  * @param p999 99.9th percentile
+ * @param callerBytes bytes that a blocking caller's thread allocated for an operation; 0 for other callers
  * @param failed operations that failed
  */
-record Window(double perSecond, double p50, double p99, double p999, long failed) {
+record Window(double perSecond, double p50, double p99, double p999, double callerBytes, long failed) {
     static final String WORD = "window";
 
-    /** The line by which a worker tells it. */
+    /** Returns the line that a worker prints. */
     String toLine() {
-        return String.format(Locale.ROOT, "%s %.3f %.3f %.3f %.3f %d", WORD, perSecond, p50, p99, p999, failed);
+        return String.format(
+                Locale.ROOT, "%s %.3f %.3f %.3f %.3f %.3f %d", WORD, perSecond, p50, p99, p999, callerBytes, failed);
     }
 
     static Window parse(String line) {
@@ -26,6 +28,7 @@ record Window(double perSecond, double p50, double p99, double p999, long failed
                 Double.parseDouble(parts[2]),
                 Double.parseDouble(parts[3]),
                 Double.parseDouble(parts[4]),
-                Long.parseLong(parts[5]));
+                Double.parseDouble(parts[5]),
+                Long.parseLong(parts[6]));
     }
 }

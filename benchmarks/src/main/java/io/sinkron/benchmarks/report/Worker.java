@@ -1,11 +1,13 @@
 package io.sinkron.benchmarks.report;
 
+import io.sinkron.benchmarks.LoopbackCluster;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,10 +20,12 @@ public final class Worker implements AutoCloseable {
     private static final String READY = "ready";
 
     private final Process process;
+    private final Path directory;
     private final BufferedReader answers;
     private final PrintStream commands;
 
-    private Worker(Process process) {
+    private Worker(Process process, Path directory) {
+        this.directory = directory;
         this.process = process;
         this.answers = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
         this.commands = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
@@ -33,14 +37,12 @@ public final class Worker implements AutoCloseable {
      * @param redis the URI of a Redis server for those that need one
      * @param log gets what the process says
      */
-    static Worker start(String contender, String redis, Path log) throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xms1g",
-                "-Xmx1g",
-                "-XX:+AlwaysPreTouch",
-                "-XX:+UseParallelGC",
-                "-Dsinkron.redis=" + redis));
+    static Worker start(Entry entry, String redis, Path log) throws IOException {
+        Path directory = Files.createTempDirectory("sinkron-contender");
+        List<String> command = java(entry.heapGibibytes());
+        // SOFAJRaft writes logs to the user's home.
+        command.addAll(
+                List.of("-Dsinkron.redis=" + redis, "-Djava.io.tmpdir=" + directory, "-Duser.home=" + directory));
         // Hazelcast, Infinispan and JGroups look for other machines unless they are told not to.
         command.addAll(List.of("-Djava.net.preferIPv4Stack=true", "-Dhazelcast.phone.home.enabled=false"));
         // Hazelcast is slower without these.
@@ -48,12 +50,30 @@ public final class Worker implements AutoCloseable {
         for (String opened : List.of("java.base/java.lang", "java.base/sun.nio.ch", "java.management/sun.management")) {
             command.addAll(List.of("--add-opens", opened + "=ALL-UNNAMED"));
         }
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Worker.class.getName(), contender));
-        Worker worker = new Worker(new ProcessBuilder(command)
-                .redirectError(Redirect.appendTo(log.toFile()))
-                .start());
-        worker.await(READY);
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Worker.class.getName()));
+        command.addAll(List.of(entry.type(), Integer.toString(entry.size())));
+        Worker worker = new Worker(
+                new ProcessBuilder(command)
+                        .redirectError(Redirect.appendTo(log.toFile()))
+                        .start(),
+                directory);
+        try {
+            worker.await(READY);
+        } catch (IOException e) {
+            worker.close();
+            throw new IOException(entry.name() + " did not start; see " + log, e);
+        }
         return worker;
+    }
+
+    /** Returns the beginning of a command that starts a JVM with a pre-touched heap. */
+    static List<String> java(int heapGibibytes) {
+        return new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xms" + heapGibibytes + "g",
+                "-Xmx" + heapGibibytes + "g",
+                "-XX:+AlwaysPreTouch",
+                "-XX:+UseParallelGC"));
     }
 
     private String await(String beginning) throws IOException {
@@ -73,16 +93,29 @@ public final class Worker implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
+        List<ProcessHandle> all = new ArrayList<>(process.descendants().toList());
+        all.add(process.toHandle());
+        for (ProcessHandle each : all) {
+            each.destroyForcibly();
+            each.onExit().join();
+        }
         commands.close();
-        process.descendants().forEach(ProcessHandle::destroyForcibly);
-        process.destroyForcibly();
+        LoopbackCluster.deleteTree(directory);
     }
 
     /** The worker's own side. */
     public static void main(String[] arguments) throws Exception {
-        try (Contender contender =
-                (Contender) Class.forName(arguments[0]).getConstructor().newInstance()) {
+        Class<? extends Contender> type = Class.forName(arguments[0]).asSubclass(Contender.class);
+        int size = Integer.parseInt(arguments[1]);
+        // The threads of a contender that failed would keep this process alive, and the report waiting.
+        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
+            failure.printStackTrace();
+            Runtime.getRuntime().halt(1);
+        });
+        try (Contender contender = size == 0
+                ? type.getConstructor().newInstance()
+                : type.getConstructor(int.class).newInstance(size)) {
             Load load = new Load(contender);
             System.out.println(READY);
             BufferedReader lines = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));

@@ -5,26 +5,57 @@ import io.sinkron.benchmarks.report.Contender;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** A map with a backup: one member writes, the two others read. */
-public final class HazelcastWrites implements Contender {
+/** A map of Hazelcast with one backup, on three members. */
+public abstract class HazelcastWrites implements Contender {
     private static final int KEYS = 1_024;
     private static final byte[] VALUE = new byte[100];
 
     private final Hazelcasts members = new Hazelcasts(0);
-    private final List<IMap<Long, byte[]>> maps = members.all().stream()
-            .map(member -> member.<Long, byte[]>getMap("work"))
-            .toList();
+    private final List<IMap<Long, byte[]>> maps;
 
-    @Override
-    public CompletionStage<?> operate(long number) {
-        long key = number % KEYS;
-        return map(number)
-                .setAsync(key, VALUE)
-                .thenCompose(written -> map(number + 1).getAsync(key))
-                .thenCompose(read -> map(number + 2).getAsync(key));
+    HazelcastWrites(String name) {
+        maps = members.all().stream()
+                .map(member -> member.<Long, byte[]>getMap(name))
+                .toList();
     }
 
-    private IMap<Long, byte[]> map(long number) {
+    /** One member writes, the two others read. */
+    public static final class Plain extends HazelcastWrites {
+        /** Starts the members. */
+        public Plain() {
+            super("work");
+        }
+
+        @Override
+        public CompletionStage<?> operate(long number) {
+            long key = number % KEYS;
+            return map(number)
+                    .setAsync(key, VALUE)
+                    .thenCompose(written -> map(number + 1).getAsync(key))
+                    .thenCompose(read -> map(number + 2).getAsync(key));
+        }
+    }
+
+    /** One member writes a key that the others have in their near caches. */
+    public static final class Invalidating extends HazelcastWrites {
+        /** Starts the members. */
+        public Invalidating() {
+            super(Hazelcasts.NEAR_CACHED);
+        }
+
+        @Override
+        public boolean prepare(long first) {
+            Contender.forEach(3 * ROUND, i -> map(i).getAsync(i / 3));
+            return true;
+        }
+
+        @Override
+        public CompletionStage<?> operate(long number) {
+            return map(number).setAsync(number % ROUND, VALUE);
+        }
+    }
+
+    IMap<Long, byte[]> map(long number) {
         return maps.get((int) (number % maps.size()));
     }
 

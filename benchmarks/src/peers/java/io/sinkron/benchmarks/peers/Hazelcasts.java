@@ -1,6 +1,7 @@
 package io.sinkron.benchmarks.peers;
 
 import com.hazelcast.config.Config;
+import com.hazelcast.config.NearCacheConfig;
 import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
 import java.util.ArrayList;
@@ -8,6 +9,9 @@ import java.util.List;
 
 /** Three Hazelcast members in this process, over loopback TCP. */
 final class Hazelcasts implements AutoCloseable {
+    /** The name of the map that has near caches. */
+    static final String NEAR_CACHED = "near";
+
     private static final int PORT = 15_701;
 
     private final List<HazelcastInstance> members = new ArrayList<>();
@@ -31,6 +35,7 @@ final class Hazelcasts implements AutoCloseable {
                     .getTcpIpConfig()
                     .setEnabled(true)
                     .addMember("127.0.0.1");
+            config.getMapConfig(NEAR_CACHED).setNearCacheConfig(new NearCacheConfig());
             config.getCPSubsystemConfig().setCPMemberCount(cpMembers);
             // All members must be there before the CP subsystem is, so they start at once.
             Thread start = new Thread(() -> {

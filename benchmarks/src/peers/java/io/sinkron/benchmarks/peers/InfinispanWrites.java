@@ -1,6 +1,9 @@
 package io.sinkron.benchmarks.peers;
 
 import io.sinkron.benchmarks.report.Contender;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -10,28 +13,25 @@ import org.infinispan.configuration.cache.ConfigurationBuilder;
 import org.infinispan.configuration.global.GlobalConfigurationBuilder;
 import org.infinispan.manager.DefaultCacheManager;
 
-/** A cache that is replicated synchronously: one node writes, the two others read their copies. */
-public final class InfinispanWrites implements Contender {
+/** A cache of Infinispan on three nodes, over loopback TCP. */
+public abstract class InfinispanWrites implements Contender {
     private static final int KEYS = 1_024;
     private static final byte[] VALUE = new byte[100];
 
     private final List<DefaultCacheManager> managers = new ArrayList<>();
     private final List<AdvancedCache<Long, byte[]>> caches = new ArrayList<>();
 
-    /** Starts three nodes. */
-    public InfinispanWrites() {
+    InfinispanWrites(CacheMode mode) throws Exception {
         System.setProperty("jgroups.bind.address", "127.0.0.1");
-        System.setProperty("jgroups.tcp.address", "127.0.0.1");
-        System.setProperty("jgroups.mping.mcast_addr", "228.6.7.8");
         for (int i = 0; i < 3; i++) {
             GlobalConfigurationBuilder global = GlobalConfigurationBuilder.defaultClusteredBuilder();
-            global.transport().addProperty("configurationFile", "default-configs/default-jgroups-tcp.xml");
+            global.transport().addProperty("configurationXml", stack());
             DefaultCacheManager manager = new DefaultCacheManager(global.build());
             manager.defineConfiguration(
                     "work",
                     new ConfigurationBuilder()
                             .clustering()
-                            .cacheMode(CacheMode.REPL_SYNC)
+                            .cacheMode(mode)
                             .build());
             managers.add(manager);
             caches.add(manager.<Long, byte[]>getCache("work").getAdvancedCache());
@@ -41,16 +41,52 @@ public final class InfinispanWrites implements Contender {
         }
     }
 
-    @Override
-    public CompletionStage<?> operate(long number) {
-        long key = number % KEYS;
-        return cache(number)
-                .putAsync(key, VALUE)
-                .thenCompose(written -> cache(number + 1).getAsync(key))
-                .thenCompose(read -> cache(number + 2).getAsync(key));
+    /** Returns Infinispan's default TCP stack, with discovery inside this process instead of by multicast. */
+    private static String stack() throws IOException {
+        try (InputStream in = InfinispanWrites.class.getResourceAsStream("/default-configs/default-jgroups-tcp.xml")) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8).replaceAll("<MPING[^>]*>", "<LOCAL_PING/>");
+        }
     }
 
-    private AdvancedCache<Long, byte[]> cache(long number) {
+    /** One node writes to all; the two others read their copies. */
+    public static final class Replicating extends InfinispanWrites {
+        /** Starts three nodes. */
+        public Replicating() throws Exception {
+            super(CacheMode.REPL_SYNC);
+        }
+
+        @Override
+        public CompletionStage<?> operate(long number) {
+            long key = number % KEYS;
+            return cache(number)
+                    .putAsync(key, VALUE)
+                    .thenCompose(written -> cache(number + 1).getAsync(key))
+                    .thenCompose(read -> cache(number + 2).getAsync(key));
+        }
+    }
+
+    /** One node writes a key that all have. */
+    public static final class Invalidating extends InfinispanWrites {
+        /** Starts three nodes. */
+        public Invalidating() throws Exception {
+            super(CacheMode.INVALIDATION_SYNC);
+        }
+
+        @Override
+        public boolean prepare(long first) {
+            for (long i = 0; i < 3 * ROUND; i++) {
+                cache(i).putForExternalRead(i / 3, VALUE);
+            }
+            return true;
+        }
+
+        @Override
+        public CompletionStage<?> operate(long number) {
+            return cache(number).putAsync(number % ROUND, VALUE);
+        }
+    }
+
+    AdvancedCache<Long, byte[]> cache(long number) {
         return caches.get((int) (number % caches.size()));
     }
 
