@@ -179,7 +179,7 @@ public final class Node {
         this.outputs = new Outputs(self);
         this.route = new RaftRoute(self, raft, clock, snapshots, options);
         this.proposer = new Proposer(self, incarnation, options.limits(), now);
-        this.reads = new Reads(raft, options.limits(), now);
+        this.reads = new Reads(raft, options.limits());
         ViewKeeper views = new ViewKeeper(options.lease(), options.voters());
         this.duties =
                 new LeaderDuties(views, new FeatureLevelKeeper(options.lease().proposalTimeoutNanos()));

@@ -8,6 +8,7 @@ import io.sinkron.cluster.Role;
 import io.sinkron.common.Command;
 import io.sinkron.common.Command.CommandBody;
 import io.sinkron.common.Command.CommandId;
+import io.sinkron.common.Timers;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.raft.Raft;
 import io.sinkron.machine.raft.RaftAnswers.Proposed;
@@ -41,8 +42,8 @@ final class Proposer {
     private final Map<Long, Pending> waiting = new HashMap<>();
     private final Map<Long, Pending> acquiresByCall = new HashMap<>();
     private final LinkedHashMap<Long, CommandId> endedAcquires = new LinkedHashMap<>();
-    private final Timers<Pending> deadlines;
-    private final Timers<Pending> waitEnds;
+    private final Timers<Pending> deadlines = new Timers<>();
+    private final Timers<Pending> waitEnds = new Timers<>();
     private final List<Bytes> outbound = new ArrayList<>();
     private int openCount;
     private long nextSequence = 1;
@@ -53,8 +54,6 @@ final class Proposer {
         this.self = self;
         this.incarnation = incarnation;
         this.limits = limits;
-        this.deadlines = new Timers<>(now);
-        this.waitEnds = new Timers<>(now);
         this.nextResendNanos = now + limits.resendNanos();
     }
 
@@ -88,13 +87,13 @@ final class Proposer {
                     "", "the command has " + encoded.size() + " bytes, allowed are " + limits.maxCommandBytes()));
         }
         nextSequence++;
-        Pending pending = new Pending(id, purpose, encoded, deadline);
+        Pending pending = new Pending(id, purpose, encoded);
         open.put(id.sequence(), pending);
         openCount++;
         if (isClient) {
-            deadlines.add(deadline, pending);
+            pending.deadline = deadlines.schedule(deadline, pending);
             if (purpose instanceof Purpose.ClientCall call && call.waitNanos() > 0) {
-                waitEnds.add(now + call.waitNanos(), pending);
+                pending.waitEnd = waitEnds.schedule(now + call.waitNanos(), pending);
             }
             boolean isAcquire = body instanceof LockCommand.Acquire || body instanceof LockCommand.AcquireAll;
             if (isAcquire && purpose instanceof Purpose.ClientCall call) {
@@ -229,10 +228,7 @@ final class Proposer {
      */
     List<Expired> expired(long now) {
         List<Expired> ended = new ArrayList<>();
-        for (Pending pending : deadlines.due(now)) {
-            if (pending.isDone) {
-                continue;
-            }
+        for (Pending pending = deadlines.poll(now); pending != null; pending = deadlines.poll(now)) {
             long call = ((Purpose.ClientCall) pending.purpose).call();
             boolean isAcquire = acquiresByCall.containsKey(call);
             finish(pending);
@@ -254,8 +250,8 @@ final class Proposer {
     /** Returns the acquires whose wait is over, each once. */
     List<CommandId> waitsOver(long now) {
         List<CommandId> over = new ArrayList<>();
-        for (Pending pending : waitEnds.due(now)) {
-            if (!pending.isDone && !pending.isCancelling) {
+        for (Pending pending = waitEnds.poll(now); pending != null; pending = waitEnds.poll(now)) {
+            if (!pending.isCancelling) {
                 pending.isCancelling = true;
                 over.add(pending.id);
             }
@@ -294,9 +290,7 @@ final class Proposer {
 
     /** Returns when {@link #expired}, {@link #waitsOver} or {@link #resend} is next needed. */
     long deadline(long far) {
-        long first = deadlines.next(far);
-        long wait = waitEnds.next(far);
-        first = wait - first < 0 ? wait : first;
+        long first = waitEnds.earliest(deadlines.earliest(far));
         return openCount > waiting.size() && nextResendNanos - first < 0 ? nextResendNanos : first;
     }
 
@@ -309,6 +303,8 @@ final class Proposer {
             return;
         }
         pending.isDone = true;
+        deadlines.cancel(pending.deadline);
+        waitEnds.cancel(pending.waitEnd);
         pending.encoded = Bytes.EMPTY;
         openCount--;
         if (pending.isWaiting) {
@@ -333,18 +329,18 @@ final class Proposer {
         final CommandId id;
         final Purpose purpose;
         Bytes encoded;
-        long deadlineNanos;
+        Timers.Timer<Pending> deadline;
+        Timers.Timer<Pending> waitEnd;
         long sentNanos;
         boolean isSent;
         boolean isWaiting;
         boolean isDone;
         boolean isCancelling;
 
-        Pending(CommandId id, Purpose purpose, Bytes encoded, long deadlineNanos) {
+        Pending(CommandId id, Purpose purpose, Bytes encoded) {
             this.id = id;
             this.purpose = purpose;
             this.encoded = encoded;
-            this.deadlineNanos = deadlineNanos;
         }
 
         /** The purpose of a command, which decides where its answer goes. */

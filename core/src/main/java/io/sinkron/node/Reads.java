@@ -3,6 +3,7 @@ package io.sinkron.node;
 import io.sinkron.Answer;
 import io.sinkron.Refusal;
 import io.sinkron.common.Command.CommandBody;
+import io.sinkron.common.Timers;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueEffect;
@@ -45,14 +46,13 @@ final class Reads {
     private final LinkedHashMap<Long, Read> asked = new LinkedHashMap<>();
     private final Deque<Read> refused = new ArrayDeque<>();
     private final TreeMap<Long, List<Read>> confirmed = new TreeMap<>();
-    private final Timers<Read> deadlines;
+    private final Timers<Read> deadlines = new Timers<>();
     private int open;
 
-    Reads(Raft raft, NodeLimits limits, long now) {
+    Reads(Raft raft, NodeLimits limits) {
         this.raft = raft;
         this.maxOpen = limits.openCalls();
         this.resendNanos = limits.resendNanos();
-        this.deadlines = new Timers<>(now);
     }
 
     /** The data to read and the component that asks for it. */
@@ -78,6 +78,7 @@ final class Reads {
 
     private static final class Read {
         private final Question question;
+        private Timers.Timer<Read> deadline;
         private long askedNanos;
         private boolean isDone;
 
@@ -105,7 +106,7 @@ final class Reads {
         }
         Read read = new Read(question);
         open++;
-        deadlines.add(deadlineNanos, read);
+        read.deadline = deadlines.schedule(deadlineNanos, read);
         ask(read, now);
         return Optional.empty();
     }
@@ -215,24 +216,23 @@ final class Reads {
     /** Ends the reads whose deadline has passed. */
     List<Answered> expired(long now) {
         List<Answered> ended = new ArrayList<>(0);
-        for (Read read : deadlines.due(now)) {
-            if (!read.isDone) {
-                finish(read);
-                String reason = raft.leader().isEmpty() ? "no leader" : "a majority did not confirm the read in time";
-                ended.add(new Answered(read.question, new Refusal.Unavailable(reason, 500)));
-            }
+        for (Read read = deadlines.poll(now); read != null; read = deadlines.poll(now)) {
+            finish(read);
+            String reason = raft.leader().isEmpty() ? "no leader" : "a majority did not confirm the read in time";
+            ended.add(new Answered(read.question, new Refusal.Unavailable(reason, 500)));
         }
         return ended;
     }
 
     private void finish(Read read) {
         read.isDone = true;
+        deadlines.cancel(read.deadline);
         open--;
     }
 
     /** Returns when {@link #expired} or {@link #resend} is next needed. */
     long deadline(long far) {
-        long first = deadlines.next(far);
+        long first = deadlines.earliest(far);
         first = earlier(first, refused.isEmpty() ? far : refused.peek().askedNanos + resendNanos);
         return earlier(first, asked.isEmpty() ? far : asked.values().iterator().next().askedNanos + resendNanos);
     }

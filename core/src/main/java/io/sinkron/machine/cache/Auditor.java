@@ -5,13 +5,13 @@ import io.sinkron.NodeId;
 import io.sinkron.cache.LineState;
 import io.sinkron.cluster.Member;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.common.Timers;
 import io.sinkron.common.XxHash64;
 import io.sinkron.machine.cache.CacheEffect.Anomaly;
 import io.sinkron.machine.cache.CacheMessage.AuditQuery;
 import io.sinkron.machine.cache.CacheMessage.AuditReply;
 import io.sinkron.machine.cache.CacheMessage.AuditedCopy;
 import io.sinkron.machine.cache.Context.Outbox.MemoryUse;
-import io.sinkron.machine.cache.Context.Timers;
 import io.sinkron.machine.cache.SnoopFilter.Holders;
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
@@ -79,7 +79,7 @@ final class Auditor {
         private final Bytes key;
         private final int members;
         private final SortedMap<NodeId, AuditedCopy> copies = new TreeMap<>();
-        private Timers.Timer timeout;
+        private Timers.Timer<Runnable> timeout;
 
         private Audit(long number, Bytes key, int members) {
             this.number = number;

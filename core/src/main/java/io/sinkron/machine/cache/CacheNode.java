@@ -8,6 +8,7 @@ import io.sinkron.cluster.Member;
 import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.View;
 import io.sinkron.common.InvariantViolation;
+import io.sinkron.common.Timers;
 import io.sinkron.machine.cache.Auditor.AuditJudge;
 import io.sinkron.machine.cache.CacheMessage.AuditQuery;
 import io.sinkron.machine.cache.CacheMessage.AuditReply;
@@ -34,7 +35,6 @@ import io.sinkron.machine.cache.CacheRequest.Updater;
 import io.sinkron.machine.cache.Context.Outbox.MemoryUse;
 import io.sinkron.machine.cache.Context.Placement;
 import io.sinkron.machine.cache.Context.Placement.OfRing;
-import io.sinkron.machine.cache.Context.Timers;
 import io.sinkron.machine.cache.HomeController.Kind;
 import io.sinkron.machine.cache.HomeController.Request;
 import io.sinkron.machine.cache.PendingCalls.PendingCall;
@@ -340,13 +340,13 @@ public final class CacheNode {
     /** Lets time pass. Harmless at any time; needed at {@link #deadline}. */
     public void tick(long now) {
         begin(now);
-        context.timers.run(now);
+        context.timers.forEachDue(now, Runnable::run);
         end();
     }
 
     /** Returns when {@link #tick} is next needed. */
     public long deadline() {
-        return context.timers.next(context.now + IDLE_NANOS);
+        return context.timers.earliest(context.now + IDLE_NANOS);
     }
 
     /**
@@ -485,7 +485,7 @@ public final class CacheNode {
                 NodeId home,
                 int members,
                 SortedMap<NodeId, LineState> states,
-                Timers.Timer timer) {}
+                Timers.Timer<Runnable> timer) {}
 
         RemoteCalls(Context context, PendingCalls calls) {
             this.context = context;
@@ -506,7 +506,7 @@ public final class CacheNode {
             long timeout = context.now + context.options.statesTimeoutNanos();
             long until = deadline - timeout < 0 ? deadline : timeout;
             int members = context.view.members().size();
-            Timers.Timer timer = context.timers.schedule(until, () -> finish(number));
+            Timers.Timer<Runnable> timer = context.timers.schedule(until, () -> finish(number));
             queries.put(number, new Query(call, key, context.placement.home(key), members, new TreeMap<>(), timer));
             for (Member member : context.view.members()) {
                 context.outbox.send(member.id(), new StateQuery(context.epoch(), key, number));

@@ -6,10 +6,10 @@ import io.sinkron.Refusal;
 import io.sinkron.cache.CacheEvent.ChangeKind;
 import io.sinkron.cluster.Member;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.common.Timers;
 import io.sinkron.common.XxHash64;
 import io.sinkron.machine.cache.CacheMessage.Changed;
 import io.sinkron.machine.cache.CacheMessage.Interest;
-import io.sinkron.machine.cache.Context.Timers;
 import io.sinkron.machine.cache.Line.Unannounced;
 import io.sinkron.machine.cache.Line.Work;
 import io.sinkron.spi.MemoryValue;
@@ -52,7 +52,7 @@ final class Changes {
     /** The last reported version, by the key's hash. A collision of two keys can only suppress notifications. */
     private final Map<Long, Long> told = new HashMap<>();
 
-    private Timers.Timer announcing;
+    private Timers.Timer<Runnable> announcing;
     private long pause;
 
     /** The members' interests, as far as this node knows. */

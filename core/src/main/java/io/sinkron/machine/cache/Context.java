@@ -6,6 +6,7 @@ import io.sinkron.NodeId;
 import io.sinkron.cache.CacheEvent.ChangeKind;
 import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.View;
+import io.sinkron.common.Timers;
 import io.sinkron.spi.MemoryOp;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -13,7 +14,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.PriorityQueue;
 import java.util.random.RandomGenerator;
 
 /**
@@ -24,7 +24,7 @@ final class Context {
     final CacheOptions options;
     final NodeId self;
     final Outbox outbox;
-    final Timers timers = new Timers();
+    final Timers<Runnable> timers = new Timers<>();
     private final RandomGenerator random;
 
     /** The time of this turn, in monotonic nanoseconds. */
@@ -193,95 +193,6 @@ final class Context {
 
             /** The home compares clean copies with main memory. */
             record Audit(long epoch, Bytes key, long audit) implements MemoryUse {}
-        }
-    }
-
-    /**
-     * Actions that run at a given time. Cancelling is O(1): a cancelled timer is skipped when its time comes, and
-     * removed when most timers are cancelled. Timers with equal times run in the order in which they were set. Times
-     * are compared by difference, because the clock may wrap. Not thread-safe.
-     */
-    static final class Timers {
-        private static final int MIN_SWEEP = 64;
-
-        private final PriorityQueue<Timer> queue = new PriorityQueue<>();
-        private long order;
-        private int cancelled;
-
-        /** A scheduled action. */
-        static final class Timer implements Comparable<Timer> {
-            private final long at;
-            private final long order;
-            private final Runnable action;
-            private boolean isOver;
-
-            private Timer(long at, long order, Runnable action) {
-                this.at = at;
-                this.order = order;
-                this.action = action;
-            }
-
-            @Override
-            public int compareTo(Timer other) {
-                return at != other.at ? Long.signum(at - other.at) : Long.compare(order, other.order);
-            }
-
-            @Override
-            public boolean equals(Object other) {
-                return this == other;
-            }
-
-            @Override
-            public int hashCode() {
-                return Long.hashCode(order);
-            }
-        }
-
-        /** Schedules an action. It runs in the first {@link #run} at or after the time. */
-        Timer schedule(long at, Runnable action) {
-            Timer timer = new Timer(at, order++, action);
-            queue.add(timer);
-            return timer;
-        }
-
-        /** Cancels a timer; ignores null and timers that are over. */
-        void cancel(Timer timer) {
-            if (timer == null || timer.isOver) {
-                return;
-            }
-            timer.isOver = true;
-            cancelled++;
-            if (cancelled > MIN_SWEEP && cancelled > queue.size() / 2) {
-                queue.removeIf(t -> t.isOver);
-                cancelled = 0;
-            }
-        }
-
-        /** Runs the due actions. Actions that they schedule for now run in the next call, so that this one ends. */
-        void run(long now) {
-            long first = order;
-            while (!queue.isEmpty() && queue.peek().at - now <= 0) {
-                Timer timer = queue.peek();
-                if (!timer.isOver && timer.order >= first) {
-                    return;
-                }
-                queue.poll();
-                if (timer.isOver) {
-                    cancelled--;
-                } else {
-                    timer.isOver = true;
-                    timer.action.run();
-                }
-            }
-        }
-
-        /** Returns when {@link #run} is next needed; {@code fallback} if no timer is set. */
-        long next(long fallback) {
-            while (!queue.isEmpty() && queue.peek().isOver) {
-                queue.poll();
-                cancelled--;
-            }
-            return queue.isEmpty() || queue.peek().at - fallback > 0 ? fallback : queue.peek().at;
         }
     }
 }

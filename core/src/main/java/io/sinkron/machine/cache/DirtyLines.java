@@ -2,11 +2,11 @@ package io.sinkron.machine.cache;
 
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
+import io.sinkron.common.Timers;
 import io.sinkron.machine.cache.CacheMessage.Backup;
 import io.sinkron.machine.cache.CacheMessage.BackupRelease;
 import io.sinkron.machine.cache.CacheMessage.WriteBack;
 import io.sinkron.machine.cache.Context.Outbox.MemoryUse;
-import io.sinkron.machine.cache.Context.Timers;
 import io.sinkron.machine.cache.Line.ControllerState;
 import io.sinkron.machine.cache.Line.Work;
 import io.sinkron.machine.cache.PendingCalls.PendingCall;
@@ -36,7 +36,7 @@ final class DirtyLines {
     private int rescuing;
 
     /** The calls that wait until main memory has every written value, with their deadlines. */
-    private final Map<Long, Timers.Timer> flushing = new LinkedHashMap<>();
+    private final Map<Long, Timers.Timer<Runnable>> flushing = new LinkedHashMap<>();
 
     DirtyLines(Context context, PendingCalls calls, Changes changes) {
         this.context = context;
@@ -390,7 +390,7 @@ final class DirtyLines {
 
     /** Ends a flush early: the call gets the present result. Returns false if there is no such call. */
     boolean cancelAwait(long call) {
-        Timers.Timer timer = flushing.get(call);
+        Timers.Timer<Runnable> timer = flushing.get(call);
         context.timers.cancel(timer);
         return timer != null && endAwait(call);
     }

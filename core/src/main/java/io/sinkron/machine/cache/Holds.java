@@ -2,8 +2,8 @@ package io.sinkron.machine.cache;
 
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
+import io.sinkron.common.Timers;
 import io.sinkron.machine.cache.CacheMessage.Snoop;
-import io.sinkron.machine.cache.Context.Timers;
 import io.sinkron.machine.cache.Line.ControllerState;
 import io.sinkron.machine.cache.Line.Work;
 import io.sinkron.machine.cache.PendingCalls.PendingCall;
@@ -44,7 +44,7 @@ final class Holds {
 
     private static final class Held {
         /** Ends the minimum hold; null if there is none. */
-        private Timers.Timer minimum;
+        private Timers.Timer<Runnable> minimum;
 
         private NodeId home;
         /** The newest waiting snoop, null for none. */

@@ -2,6 +2,7 @@ package io.sinkron.machine.cache;
 
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
+import io.sinkron.common.Timers;
 import io.sinkron.machine.cache.CacheMessage.Grant;
 import io.sinkron.machine.cache.CacheMessage.GrantAck;
 import io.sinkron.machine.cache.CacheMessage.Permission;
@@ -9,7 +10,6 @@ import io.sinkron.machine.cache.CacheMessage.Snoop;
 import io.sinkron.machine.cache.CacheMessage.SnoopResponse;
 import io.sinkron.machine.cache.CacheMessage.WriteBackAck;
 import io.sinkron.machine.cache.Context.Outbox.MemoryUse;
-import io.sinkron.machine.cache.Context.Timers;
 import io.sinkron.machine.cache.Line.ControllerState;
 import io.sinkron.machine.cache.SnoopFilter.Holders;
 import io.sinkron.spi.MemoryAnswer;
@@ -87,7 +87,7 @@ final class HomeController implements Auditor.Home {
     private static final class HomeLine {
         private Transaction current;
         private final Map<NodeId, Request> queue = new LinkedHashMap<>();
-        private Timers.Timer retry;
+        private Timers.Timer<Runnable> retry;
     }
 
     /**

@@ -3,8 +3,8 @@ package io.sinkron.machine.cache;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.cache.LineState;
+import io.sinkron.common.Timers;
 import io.sinkron.machine.cache.Context.Outbox.MemoryUse;
-import io.sinkron.machine.cache.Context.Timers;
 import io.sinkron.machine.cache.PendingCalls.PendingCall;
 import io.sinkron.machine.cache.Region.Link;
 import io.sinkron.spi.MemoryValue;
@@ -190,18 +190,18 @@ final class Line extends Link<Line> {
          */
         PendingCall computing;
         /** The timer that ends that hold. */
-        Timers.Timer computingEnd;
+        Timers.Timer<Runnable> computingEnd;
         /** The changes that weren't reported to the listeners yet; null for none. */
         Unannounced unannounced;
         /** Whether the line counts as being evicted. */
         boolean isEvicting;
         /** The timer that repeats outstanding messages; null while there are none. */
-        Timers.Timer retry;
+        Timers.Timer<Runnable> retry;
         /**
          * The timer that writes the line back when it has been dirty for long; null unless it is M without a write-back
          * in flight.
          */
-        Timers.Timer cleaning;
+        Timers.Timer<Runnable> cleaning;
 
         /** Whether nothing is outstanding. */
         boolean isIdle() {

@@ -2,8 +2,8 @@ package io.sinkron.machine.cache;
 
 import io.sinkron.Answer;
 import io.sinkron.cache.Durability;
+import io.sinkron.common.Timers;
 import io.sinkron.machine.cache.CacheRequest.Updater;
-import io.sinkron.machine.cache.Context.Timers;
 import io.sinkron.spi.MemoryValue;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -57,7 +57,7 @@ final class PendingCalls {
         final long id;
         final CacheRequest request;
         /** The timer of its deadline. */
-        Timers.Timer timer;
+        Timers.Timer<Runnable> timer;
         /** Its answer once the value that it has written or seen is safe; null while it isn't performed. */
         Answer answer;
         /** The version that must be safe before it is answered. */

@@ -89,9 +89,6 @@ final class InStreams {
     private boolean isKnown;
     private long epoch;
 
-    /** Negative, so that no request of this node has the same number. */
-    private long nextSerial = -1;
-
     InStreams(QueueBrokerOptions options, NodeId self, long incarnation) {
         this.incarnation = incarnation;
         this.options = options;
@@ -116,7 +113,7 @@ final class InStreams {
         }
         for (QueueMessage.Request request : message.requests()) {
             if (stream.isNew(request.sequence())) {
-                Work work = new Work(nextSerial--, from, stream.number, request, now);
+                Work work = new Work(from, stream.number, request, now);
                 stream.open.put(request.sequence(), work);
                 intake.fresh.add(work);
             } else {

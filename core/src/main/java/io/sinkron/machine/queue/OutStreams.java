@@ -5,6 +5,7 @@ import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.View;
+import io.sinkron.common.Timers;
 import io.sinkron.machine.queue.MoveTransfer.InternalRequest;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -203,7 +204,10 @@ final class OutStreams {
     }
 
     /** A call that began at this node, until it is completed. Changed by the broker and its streams. */
-    static final class OpenCall extends Timers.Timed {
+    static final class OpenCall {
+        /** Its latest timer; null before the first. */
+        Timers.Timer<OpenCall> timer;
+
         /** The state of a call. */
         enum Stage {
             /** Waits for a view that determines the owner. */
@@ -247,15 +251,7 @@ final class OutStreams {
         long resendAt;
         long abandonedUntil;
 
-        OpenCall(
-                long serial,
-                long id,
-                String queue,
-                QueueRequest request,
-                long deadline,
-                InternalRequest internal,
-                long now) {
-            super(serial);
+        OpenCall(long id, String queue, QueueRequest request, long deadline, InternalRequest internal, long now) {
             this.id = id;
             this.queue = queue;
             this.request = request;

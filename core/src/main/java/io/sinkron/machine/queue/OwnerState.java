@@ -2,6 +2,7 @@ package io.sinkron.machine.queue;
 
 import io.sinkron.Answer;
 import io.sinkron.Bytes;
+import io.sinkron.common.Timers;
 import io.sinkron.machine.queue.MoveTransfer.InternalRequest;
 import io.sinkron.machine.queue.Work.Stage;
 import io.sinkron.spi.QueueOp;
@@ -72,7 +73,7 @@ final class OwnerState {
     /** Forgets a request whose caller is gone. */
     void end(Work work) {
         work.stage = Stage.FINISHED;
-        works.disarm(work);
+        works.cancel(work.timer);
     }
 
     /** Takes the next ended request; null for none. */
@@ -99,7 +100,7 @@ final class OwnerState {
         work.stage = Stage.PARKED;
         queue.parked.add(work);
         parkedCount++;
-        works.arm(work, work.waitEnd);
+        work.timer = works.reschedule(work.timer, work.waitEnd, work);
         if (!queue.hasSweepAt) {
             sweepBy(queue, now + GUARD_NANOS);
         }
@@ -143,7 +144,7 @@ final class OwnerState {
         work.stage = Stage.HOLDING;
         queue.holding.add(work);
         long until = now + MOVE_HOLD_NANOS;
-        works.arm(work, work.deadline - until < 0 ? work.deadline : until);
+        work.timer = works.reschedule(work.timer, work.deadline - until < 0 ? work.deadline : until, work);
     }
 
     void releaseHolding(OwnedQueue queue) {
@@ -158,7 +159,7 @@ final class OwnerState {
     // ---- time
 
     void armDeadline(Work work) {
-        works.arm(work, work.deadline);
+        work.timer = works.reschedule(work.timer, work.deadline, work);
     }
 
     /** Takes the next request whose time has come; null for none. */
@@ -176,7 +177,7 @@ final class OwnerState {
     }
 
     void forget(OwnedQueue queue) {
-        queues.disarm(queue);
+        queues.cancel(queue.timer);
     }
 
     /** Sets when the next message in the queue is due, as the store has reported; -1 for none. */
@@ -215,7 +216,7 @@ final class OwnerState {
     /** Sets the queue's timer to the first of its times. */
     void rearm(OwnedQueue queue) {
         if (queue.isReleased) {
-            queues.disarm(queue);
+            queues.cancel(queue.timer);
             return;
         }
         boolean isSet = false;
@@ -233,14 +234,17 @@ final class OwnerState {
             isSet = true;
         }
         if (isSet) {
-            queues.arm(queue, at);
+            queue.timer = queues.reschedule(queue.timer, at, queue);
         } else {
-            queues.disarm(queue);
+            queues.cancel(queue.timer);
         }
     }
 
     /** The owner's in-memory state of a queue. All data that must not be lost is in the store. */
-    static final class OwnedQueue extends Timers.Timed {
+    static final class OwnedQueue {
+        /** Its latest timer; null before the first. */
+        Timers.Timer<OwnedQueue> timer;
+
         private static final int MAX_CONSUMERS = 1_024;
 
         /** The purpose of a step in a call to the store. */
@@ -333,8 +337,7 @@ final class OwnerState {
         /** False if an earlier owner has delivered messages, until the store reports that no delivery is open. */
         private boolean knowsAllConsumers;
 
-        OwnedQueue(long serial, String name) {
-            super(serial);
+        OwnedQueue(String name) {
             this.name = name;
         }
 

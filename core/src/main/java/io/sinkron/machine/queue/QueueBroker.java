@@ -8,6 +8,7 @@ import io.sinkron.cluster.Member;
 import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.View;
 import io.sinkron.common.InvariantViolation;
+import io.sinkron.common.Timers;
 import io.sinkron.machine.queue.MoveTransfer.InternalRequest;
 import io.sinkron.machine.queue.OutStreams.OpenCall;
 import io.sinkron.machine.queue.Work.Nonces;
@@ -77,7 +78,6 @@ public final class QueueBroker {
     private final List<QueueEffect> out = new ArrayList<>();
     private View view = View.EMPTY;
     private Ring ring;
-    private long nextSerial = 1;
     private boolean isKnown;
     private boolean isClosing;
     private long now;
@@ -118,7 +118,7 @@ public final class QueueBroker {
             out.add(new QueueEffect.Complete(call, refusal));
             return;
         }
-        OpenCall opened = new OpenCall(nextSerial++, call, queue, wanted, deadline, null, now);
+        OpenCall opened = new OpenCall(call, queue, wanted, deadline, null, now);
         calls.put(call, opened);
         route(opened);
         drain();
@@ -205,8 +205,8 @@ public final class QueueBroker {
         NodeId ownerId = ring.owner(call.queue);
         if (ownerId.equals(self)) {
             call.stage = OpenCall.Stage.LOCAL;
-            timers.disarm(call);
-            Work work = new Work(nextSerial++, call, now);
+            timers.cancel(call.timer);
+            Work work = new Work(call, now);
             if (call.isDequeue() && call.internal == null) {
                 localConsumers.put(call.id, work);
             }
@@ -221,11 +221,11 @@ public final class QueueBroker {
     private void hold(OpenCall call, long until) {
         call.stage = OpenCall.Stage.HELD;
         held.add(call);
-        timers.arm(call, earlier(until, call.deadline));
+        call.timer = timers.reschedule(call.timer, earlier(until, call.deadline), call);
     }
 
     private void arm(OpenCall call, long end) {
-        timers.arm(call, earlier(call.resendAt, end));
+        call.timer = timers.reschedule(call.timer, earlier(call.resendAt, end), call);
     }
 
     private static long earlier(long a, long b) {
@@ -233,7 +233,7 @@ public final class QueueBroker {
     }
 
     private void complete(OpenCall call, Answer answer) {
-        timers.disarm(call);
+        timers.cancel(call.timer);
         held.remove(call);
         if (call.internal == null) {
             calls.remove(call.id);
@@ -287,7 +287,7 @@ public final class QueueBroker {
 
     private void replied(OpenCall call, QueueMessage.Reply reply) {
         if (call.stage == OpenCall.Stage.ABANDONED) {
-            timers.disarm(call);
+            timers.cancel(call.timer);
             if (reply instanceof QueueMessage.Answered answered) {
                 giveBack(call.queue, answered.answer());
             }
@@ -399,7 +399,7 @@ public final class QueueBroker {
     /** Handles a call whose owner has left and can't tell any more whether it had an effect. */
     private void orphaned(OpenCall call) {
         if (call.stage == OpenCall.Stage.ABANDONED) {
-            timers.disarm(call);
+            timers.cancel(call.timer);
         } else if (RequestRules.isRepeatable(call.request)) {
             call.maybeDone = true;
             route(call);
@@ -524,8 +524,7 @@ public final class QueueBroker {
             if (work != null) {
                 ended(work);
             } else if (internal != null) {
-                route(new OpenCall(
-                        nextSerial++, 0, internal.queue(), internal.request(), now + INTERNAL_NANOS, internal, now));
+                route(new OpenCall(0, internal.queue(), internal.request(), now + INTERNAL_NANOS, internal, now));
             } else {
                 isMoving = false;
             }

@@ -64,7 +64,6 @@ final class QueueOwner {
     private Ring ring;
     private boolean isLeaseValid;
     private long nextOperation = 1;
-    private long nextQueue = 1;
 
     QueueOwner(QueueBrokerOptions options, NodeId self, OwnerState state, Nonces nonces) {
         this.options = options;
@@ -152,7 +151,7 @@ final class QueueOwner {
     private OwnedQueue open(String name) {
         OwnedQueue queue = queues.get(name);
         if (queue == null && (queues.size() < options.maxQueues() || evictOne())) {
-            queue = new OwnedQueue(nextQueue++, name);
+            queue = new OwnedQueue(name);
             queues.put(name, queue);
         }
         return queue;

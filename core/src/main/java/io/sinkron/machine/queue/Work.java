@@ -4,6 +4,7 @@ import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
+import io.sinkron.common.Timers;
 import io.sinkron.machine.queue.OutStreams.OpenCall;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
@@ -14,7 +15,10 @@ import java.util.random.RandomGenerator;
  * A request at the owner of its queue, of this node or another one, until it is finished. Changed only by
  * {@link QueueOwner}.
  */
-final class Work extends Timers.Timed {
+final class Work {
+    /** Its latest timer; null before the first. */
+    Timers.Timer<Work> timer;
+
     /** The state of a request. */
     enum Stage {
         /** Waits for its turn at the store. */
@@ -73,15 +77,14 @@ final class Work extends Timers.Timed {
     long movedEpoch;
 
     /** Creates a request of this node. */
-    Work(long serial, OpenCall call, long now) {
-        this(serial, call.queue, call.remaining(now), call.deadline, now, call, null, 0, 0);
+    Work(OpenCall call, long now) {
+        this(call.queue, call.remaining(now), call.deadline, now, call, null, 0, 0);
         this.maybeDone = call.maybeDone;
     }
 
     /** Creates a request of another node. */
-    Work(long serial, NodeId sender, long stream, QueueMessage.Request request, long now) {
+    Work(NodeId sender, long stream, QueueMessage.Request request, long now) {
         this(
-                serial,
                 request.queue(),
                 request.request(),
                 now + request.remainingMillis() * 1_000_000,
@@ -94,7 +97,6 @@ final class Work extends Timers.Timed {
     }
 
     private Work(
-            long serial,
             String queue,
             QueueRequest request,
             long deadline,
@@ -103,7 +105,6 @@ final class Work extends Timers.Timed {
             NodeId sender,
             long stream,
             long sequence) {
-        super(serial);
         this.queue = queue;
         this.request = request;
         this.sizeBytes = RequestRules.sizeBytes(request);
