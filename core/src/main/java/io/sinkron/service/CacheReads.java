@@ -15,6 +15,7 @@ import io.sinkron.machine.cache.CacheRequest.Get;
 import io.sinkron.machine.cache.CacheRequest.Update;
 import io.sinkron.machine.cache.CacheRequest.Updater;
 import io.sinkron.machine.cache.CacheRequest.Updater.Change;
+import io.sinkron.machine.cache.LineTable;
 import io.sinkron.machine.cache.LineTable.Found;
 import io.sinkron.runtime.Callbacks;
 import io.sinkron.runtime.Platform;
@@ -30,6 +31,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 
@@ -47,9 +49,15 @@ final class CacheReads<K, V> {
     private final Map<K, Found> found;
 
     private final boolean isNamed;
+    private final LineTable table;
+    private final LongSupplier clock;
+    private final ReadMode readMode;
 
     CacheReads(CacheParts<K, V> parts) {
         this.parts = parts;
+        this.table = parts.lines().table();
+        this.clock = parts.lines().clock();
+        this.readMode = parts.config().readMode();
         this.renewal = new IdleRenewal<>(parts);
         this.loads = new CacheLoads<>(parts);
         this.servesStale = parts.config().partitionPolicy() == PartitionPolicy.SERVE_STALE;
@@ -61,29 +69,31 @@ final class CacheReads<K, V> {
     }
 
     /** The key's entry if this node has it and has decoded it before, the same object for all readers; null otherwise. */
-    @SuppressWarnings("unchecked") // what #hit has kept
+    @SuppressWarnings("unchecked") // the cache without a name has values of bytes
     Optional<CacheEntry<V>> decoded(K key, ReadMode mode) {
         if (!isNamed) {
             // The table counts these hits: a second counter would cost as much as the rest of the read.
             return key == null
                     ? null
-                    : (Optional<CacheEntry<V>>) (Optional<?>) parts.lines()
-                            .table()
-                            .entry(
-                                    CacheKeys.unnamed((Bytes) key),
-                                    mode,
-                                    parts.lines().clock());
+                    : (Optional<CacheEntry<V>>) (Optional<?>) table.entry(CacheKeys.unnamed((Bytes) key), mode, clock);
         }
+        Decoded<V> decoded = decodedNamed(key, mode);
+        return decoded == null ? null : decoded.entry();
+    }
+
+    /** The results of a hit, made once for all readers of a value. */
+    private record Decoded<V>(Optional<CacheEntry<V>> entry, Optional<V> value) {}
+
+    /** As {@link #decoded}, but returns the value alone, and only for named caches. Allocates nothing. */
+    Optional<V> decodedValue(K key) {
+        Decoded<V> decoded = decodedNamed(key, readMode);
+        return decoded == null ? null : decoded.value();
+    }
+
+    @SuppressWarnings("unchecked") // what #hit has kept
+    private Decoded<V> decodedNamed(K key, ReadMode mode) {
         Found lines = found == null || key == null ? null : found.get(key);
-        if (lines == null) {
-            return null;
-        }
-        Optional<CacheEntry<V>> entry = (Optional<CacheEntry<V>>)
-                parts.lines().table().decoded(lines, mode, parts.lines().clock());
-        if (entry != null) {
-            parts.counters().hit(true);
-        }
-        return entry;
+        return lines == null ? null : (Decoded<V>) table.decoded(lines, mode, clock);
     }
 
     /**
@@ -202,7 +212,7 @@ final class CacheReads<K, V> {
                 found.clear(); // most of them are of lines that have left
             }
             found.put(key, lines);
-            parts.lines().table().keep(lines, local, entry);
+            table.keep(lines, local, new Decoded<>(entry, entry.map(CacheEntry::value)));
         }
         return entry;
     }

@@ -148,6 +148,11 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
     @Override
     public V get(K key, CacheLoader<K, V> loader) {
         Objects.requireNonNull(loader, "loader");
+        checkOpen();
+        Optional<V> decoded = reads.decodedValue(key);
+        if (decoded != null) {
+            return decoded.orElse(null);
+        }
         Duration longest = config().loadTimeout().plus(config().timeout());
         return Blocking.join(() -> open(() -> reads.get(key, loader, longest)))
                 .map(CacheEntry::value)
@@ -324,7 +329,8 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
         return isNamed()
                 ? parts.counters()
                         .statistics(
-                                parts.counters().localHits.sum(),
+                                parts.counters().localHits.sum()
+                                        + parts.lines().table().decodedHits(name()),
                                 region.evictions(),
                                 Math.max(0, region.size() - 1), // without the generation's line
                                 listeners.missed())
@@ -378,6 +384,13 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
     }
 
     // Blocking forms
+
+    @Override
+    public Optional<V> get(K key) {
+        checkOpen();
+        Optional<V> decoded = reads.decodedValue(key);
+        return decoded != null ? decoded : getEntry(key).map(CacheEntry::value);
+    }
 
     @Override
     public Optional<CacheEntry<V>> getEntry(K key) {

@@ -56,6 +56,9 @@ public record CacheStats(
      */
     static final class Counters {
         final LongAdder hits = new LongAdder();
+        /** The hits of {@link LineTable#decoded}, which are not in {@link #hits}. */
+        final LongAdder decodedHits = new LongAdder();
+
         final LongAdder misses = new LongAdder();
         final LongAdder invalidations = new LongAdder();
         final LongAdder writeBacks = new LongAdder();
@@ -76,7 +79,7 @@ public record CacheStats(
 
         /** Adds another object's counters, but not its size. */
         void add(Counters other) {
-            hits.add(other.hits.sum());
+            hits.add(other.hits.sum() + other.decodedHits.sum());
             misses.add(other.misses.sum());
             invalidations.add(other.invalidations.sum());
             writeBacks.add(other.writeBacks.sum());
@@ -91,7 +94,7 @@ public record CacheStats(
             return new CacheStats(
                     capacity.getAcquire(),
                     size.getAcquire(),
-                    hits.sum(),
+                    hits.sum() + decodedHits.sum(),
                     misses.sum(),
                     invalidations.sum(),
                     writeBacks.sum(),

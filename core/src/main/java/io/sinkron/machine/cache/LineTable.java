@@ -140,8 +140,14 @@ public final class LineTable {
         if (touches.touch(found.entry)) {
             touches.touch(found.generation);
         }
-        found.entry.counters.hits.increment();
+        found.entry.counters.decodedHits.increment();
         return decoded;
+    }
+
+    /** Returns how many reads of a region {@link #decoded} has answered, so that its callers needn't count as well. */
+    public long decodedHits(String region) {
+        Counters counters = named.get(region);
+        return counters == null ? 0 : counters.decodedHits.sum();
     }
 
     /**
