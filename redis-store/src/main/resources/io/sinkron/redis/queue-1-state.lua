@@ -10,6 +10,7 @@
 local pack, unpackStruct = struct.pack, struct.unpack
 local sub, char, format, match = string.sub, string.char, string.format, string.match
 local min, max, floor = math.min, math.max, math.floor
+local unpack, tonumber = unpack, tonumber
 
 -- Redis does nothing else meanwhile. So a call stops once it has spent its budget, and its reply says what is left to be asked for.
 -- The unit is one command; long lists of arguments, long texts and each message cost more. Each call gets on by at least one message.
@@ -124,7 +125,7 @@ local function readAll(key, fields)
     end
   end
   for i = 1, size do
-    weighed(values[i])
+    spent = spent + #(values[i] or '') / 1000
   end
   return values
 end
@@ -158,8 +159,12 @@ local function forgetSettings()
   visibility, maxDeliveries, maxLength, retention, deadLetter, graveyard, incoming = 30000, 16, 0, 0, '', '', ''
 end
 
+-- The digits of a whole number. Redis would format a number as a double, which takes several times as long.
+-- '%d' takes a long of C, which has 32 bits on some platforms.
+local WHOLE = format('%d', PLACE) == '562949953421312' and '%d' or '%.0f'
+
 local function text(number)
-  return format('%.0f', number)
+  return format(WHOLE, number)
 end
 
 -- Takes up a queue. What is wrong with the call, if anything is.
@@ -196,6 +201,13 @@ end
 -- Writes what has changed. A queue that doesn't exist keeps its epoch for a day.
 local function saveMeta()
   if epoch ~= myEpoch then
+    return
+  end
+  if exists and stored[4] and not hasChanged and epoch == stored[1] and caller == me then -- nearly always
+    local state = pack(STATE, mark, sequence, acked, inNewest)
+    if state ~= stored[3] then
+      write('HSET', META, 'state', state)
+    end
     return
   end
   local changes, size = {}, 0
@@ -236,7 +248,7 @@ end
 local function first(key)
   local score = firsts[key]
   if score == nil then
-    score = tonumber(call('ZRANGE', key, 0, 0, 'WITHSCORES')[2]) or false
+    score = tonumber(call('ZRANGE', key, '0', '0', 'WITHSCORES')[2]) or false
     firsts[key] = score
   end
   return score
@@ -272,13 +284,19 @@ local function argument()
 end
 
 local function number()
-  return tonumber(argument())
+  at = at + 1
+  return ARGUMENTS[at - 1] + 0
 end
 
 -- A counted list of arguments.
 local function list()
+  local size = number()
+  if size <= CHUNK then
+    at = at + size
+    return { unpack(ARGUMENTS, at - size, at - 1) }
+  end
   local values = {}
-  for i = 1, number() do
+  for i = 1, size do
     values[i] = argument()
   end
   return values

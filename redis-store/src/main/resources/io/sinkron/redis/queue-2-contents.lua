@@ -57,7 +57,7 @@ local function startingWith(key, prefix, ...)
 end
 
 local function placeOf(k, priority)
-  return (9 - priority) * PLACE + tonumber(k, 16)
+  return text((9 - priority) * PLACE + tonumber(k, 16))
 end
 
 -- Group -> how many are in flight, and the key of the one in READY ('' for none): the table `groups`.

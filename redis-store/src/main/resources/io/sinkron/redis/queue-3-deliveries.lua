@@ -108,7 +108,7 @@ end
 local function takeReady(room, now)
   local expiry = first(EXPIRY)
   if not expiry or expiry > now then
-    local popped = write('ZPOPMIN', READY, min(room, CHUNK))
+    local popped = write('ZPOPMIN', READY, text(min(room, CHUNK)))
     local keys = {}
     for i = 1, #popped, 2 do
       keys[#keys + 1] = popped[i]
@@ -154,7 +154,7 @@ local function deliver(k, message, record, receive, untilMillis, reply, times, d
     takeTime(EXPIRY, k)
   end
   if consumer ~= '' then
-    consumers[#consumers + 1], consumers[#consumers + 2] = 0, prefixOf(consumer) .. k
+    consumers[#consumers + 1], consumers[#consumers + 2] = '0', prefixOf(consumer) .. k
   end
   spent = spent + MESSAGE_COST
   size = #reply
@@ -170,13 +170,20 @@ local function receiveAll(receives, now)
   for i = 1, #receives do
     room = room + receives[i].room
   end
+  -- Most queues have none of these, and one command tells.
+  if moves == nil and call('EXISTS', DELAYED, EXPIRY, MOVES) == 0 then
+    firsts[DELAYED], firsts[EXPIRY], moves = false, false, '0'
+  end
+  local isCalm = false -- whether nothing is due; deliveries that begin now don't change that
   for i = 1, #receives do
     local receive = receives[i]
     local untilMillis = now + (receive.visibility > 0 and receive.visibility or visibility)
-    local delivered, left = {}, receive.room
-    local rest = touch(now, receive.toTouch)
-    -- What is made ready later may have to come before what is taken now.
-    local isCalm = not (isDue(FLIGHT, now) or isDue(DELAYED, now) or isDue(EXPIRY, now))
+    local delivered, left, rest, untilText = {}, receive.room, 0, text(untilMillis)
+    if not isCalm then
+      rest = touch(now, receive.toTouch)
+      -- What is made ready later may have to come before what is taken now.
+      isCalm = nextDue(now) ~= 0
+    end
     if rest == 0 then
       rest = -1
       while not paused and left > 0 do
@@ -195,7 +202,7 @@ local function receiveAll(receives, now)
           taken = taken + #keys
         end
         if messages[next] then
-          deliver(keys[next], messages[next], records[next], receive, untilMillis, delivered, times, deliveries, consumers)
+          deliver(keys[next], messages[next], records[next], receive, untilText, delivered, times, deliveries, consumers)
           left, room = left - 1, room - 1
         else
           removeGhost(keys[next])

@@ -38,16 +38,24 @@ local MOST_AT_ONCE = 100
 -- id tag.
 local WAITING = '>I8I8I4'
 
+-- A list that stays empty. Most messages need only two of the lists below.
+local NONE = {}
+
+-- Returns the list with two more values.
+local function plus(list, score, value)
+  if list == NONE then
+    return { score, value }
+  end
+  local size = #list
+  list[size + 1], list[size + 2] = score, value
+  return list
+end
+
 -- Puts stored messages where they belong: keys and messages in turn. Their id tags are one for all, or in a table by key. How many of them are delayed.
 local function place(coming, tags, now, retained)
-  local bodies, ready, held, delayed, expiring = {}, {}, {}, {}, {}
-  local members, grouped, dedups, ages = {}, {}, {}, {}
-  local hasOneTag, time = type(tags) == 'string', text(now)
-  local function add(list, score, value)
-    local size = #list
-    list[size + 1] = score
-    list[size + 2] = value
-  end
+  local bodies, ready, held, delayed, expiring = NONE, NONE, NONE, NONE, NONE
+  local members, dedups, ages, grouped = NONE, NONE, NONE, {}
+  local hasOneTag = type(tags) == 'string'
   for i = 1, #coming, 2 do
     local k, m = coming[i], coming[i + 1]
     local tag = hasOneTag and tags or tags[k]
@@ -55,23 +63,25 @@ local function place(coming, tags, now, retained)
     local group = unpackStruct('>I4c0', m, at)
     local life = (ttl == 0 or retained ~= 0 and retained < ttl) and retained or ttl
     local expires = life == 0 and 0 or now + life
-    add(bodies, k, pack('>BI8I8B', priority, now, expires, #tag) .. tag .. sub(m, at))
+    bodies = plus(bodies, k, pack('>BI8I8B', priority, now, expires, #tag) .. tag .. sub(m, at))
     count(k, 1)
     if delay > 0 then
-      add(delayed, now + delay, k)
+      delayed = plus(delayed, now + delay, k)
+    elseif group == '' then
+      ready = plus(ready, placeOf(k, priority), k)
     else
-      add(group == '' and ready or held, placeOf(k, priority), k)
+      held = plus(held, placeOf(k, priority), k)
     end
     if expires > 0 then
-      add(expiring, expires, k)
+      expiring = plus(expiring, expires, k)
     end
     if group ~= '' then
-      add(members, '0', prefixOf(group) .. (9 - priority) .. k)
+      members = plus(members, '0', prefixOf(group) .. (9 - priority) .. k)
       grouped[#grouped + 1] = group
     end
     if dedup ~= '' then
-      add(dedups, sub(dedup, 2), pack('>i8', now) .. k .. char(#tag) .. tag)
-      add(ages, time, sub(dedup, 2))
+      dedups = plus(dedups, sub(dedup, 2), pack('>i8', now) .. k .. char(#tag) .. tag)
+      ages = plus(ages, text(now), sub(dedup, 2))
     end
     spent = spent + MESSAGE_COST + (group ~= '' and MESSAGE_COST or 0)
   end
@@ -137,7 +147,7 @@ local function enqueue(request, known, coming, tags, now)
   if isFull then
     return { 'o', call('HLEN', BODY) }
   end
-  local ids, stored = {}, {}
+  local ids, stored = NONE, NONE
   if request.hasDedups then
     ids, stored = dedupsOf(messages, now)
   end

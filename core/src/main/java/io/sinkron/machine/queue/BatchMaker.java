@@ -7,13 +7,14 @@ import io.sinkron.machine.queue.OwnerState.OwnedQueue.Step;
 import io.sinkron.machine.queue.Work.Nonces;
 import io.sinkron.spi.QueueOp;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 
 /**
  * Builds the next call to the store for a queue. It contains everything that arrived during the previous call, within
- * the limits, in this order: the claim, if this node hasn't made it; a sweep; the end of moves; requests in the order
- * of their arrival; receives for waiting consumers; the next moves. The receives come late, so that they get the
+ * the limits, in this order: the claim, if this node hasn't made it; a sweep; the end of moves; requests
+ * ({@link #groupByKind}); receives for waiting consumers; the next moves. The receives come late, so that they get the
  * messages that the requests made ready.
  */
 final class BatchMaker {
@@ -28,6 +29,9 @@ final class BatchMaker {
 
     /** The most consumers that are woken without knowing whether there is a message. */
     static final int MAX_WAKE_HINT = 64;
+
+    private static final List<Class<?>> GROUPED_KINDS =
+            List.of(QueueOp.Ack.class, QueueOp.Enqueue.class, QueueOp.Receive.class);
 
     private final QueueBrokerOptions options;
     private final Nonces nonces;
@@ -51,6 +55,7 @@ final class BatchMaker {
         }
         addSettled(queue, steps);
         addRequests(queue, steps);
+        groupByKind(steps);
         addWakes(queue, steps);
         if (queue.hasMoves && queue.transfer == null && !queue.isMoveBackingOff) {
             steps.add(new Step(Purpose.TAKE_MOVES, new QueueOp.TakeMoves(queue.movesBehind, MOVES_LIMIT), null));
@@ -103,6 +108,27 @@ final class BatchMaker {
                 return;
             }
         }
+    }
+
+    /**
+     * Sorts each run of acks, enqueues and receives into this order, because a store does neighbours of one kind
+     * together. Requests of one kind keep their order, and all other steps keep their places. No caller has an
+     * answer yet, so any order is linearizable; in this one, acks make room for enqueues, and both feed the receives.
+     */
+    private static void groupByKind(List<Step> steps) {
+        int from = 0;
+        for (int i = 0; i <= steps.size(); i++) {
+            if (i == steps.size() || rank(steps.get(i)) < 0) {
+                if (i - from > 2) {
+                    steps.subList(from, i).sort(Comparator.comparingInt(BatchMaker::rank));
+                }
+                from = i + 1;
+            }
+        }
+    }
+
+    private static int rank(Step step) {
+        return GROUPED_KINDS.indexOf(step.operation().getClass());
     }
 
     private static boolean endsWithSweep(List<Step> steps) {
