@@ -258,7 +258,9 @@ final class LoadCommand implements Callable<Integer> {
             }
             ObjectNode body = ApiClient.body().put("session", session);
             if (lock.isEmpty()) {
-                String name = "load-" + random.nextInt(NAMES);
+                // A lock stays held until this connection's next lock request. At a low rate that takes seconds, and
+                // another connection that waited for the same lock would measure this program instead of the server.
+                String name = "load-" + node + "-" + random.nextInt(NAMES);
                 body.put("mode", "exclusive").put("wait_ms", WAIT_MILLIS);
                 token = call("POST", "/locks/" + name + "/acquire", body)
                         .path("token")
