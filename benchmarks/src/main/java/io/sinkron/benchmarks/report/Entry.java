@@ -25,6 +25,10 @@ record Entry(String name, String type, String promise, int size, int heapGibibyt
         return type.contains("Redis");
     }
 
+    boolean needsServers() {
+        return type.startsWith(Servers.class.getName());
+    }
+
     /** Returns why it can't run here; empty if it can. */
     Optional<String> obstacle(boolean hasRedis) {
         try {
@@ -35,8 +39,6 @@ record Entry(String name, String type, String promise, int size, int heapGibibyt
         if (needsRedis() && !hasRedis) {
             return Optional.of("no redis-server on the path");
         }
-        return type.startsWith(Servers.class.getName()) && !Files.exists(Servers.JAR)
-                ? Optional.of("no " + Servers.JAR)
-                : Optional.empty();
+        return needsServers() && !Files.exists(Servers.JAR) ? Optional.of("no " + Servers.JAR) : Optional.empty();
     }
 }

@@ -24,8 +24,8 @@ import java.util.regex.Pattern;
 
 /**
  * Runs the contests and writes the page. A run with all contests and all systems replaces the measurements in
- * {@code docs/benchmarks.md}; any other one writes to {@code benchmarks/target/report}. {@code --short} has fewer and
- * shorter windows, and leaves out 64 in flight, the fixed rates and the growth.
+ * {@code docs/benchmarks.md}; any other one writes to {@code benchmarks/target/report}. {@code --short} has a shorter
+ * warm-up and fewer windows, and leaves out 64 in flight, the fixed rates and the growth.
  *
  * <pre>
  * report [--short] [--only=EXPRESSION] [--redis=URI] [--out=FILE]
@@ -36,12 +36,12 @@ public final class Report {
     private static final double OPEN_PART = 0.7;
 
     private static final int OPEN_IN_FLIGHT = 256;
+    private static final long WINDOW_MILLIS = 1_000;
     private static final Path PUBLISHED = Path.of("docs", "benchmarks.md");
     private static final Path SCRATCH = Path.of("benchmarks", "target", "report");
 
     private final PrintStream out;
     private final int rounds;
-    private final long windowMillis;
     private final long warmUpMillis;
     private final boolean isShort;
     private final Set<String> missing = new LinkedHashSet<>();
@@ -50,8 +50,8 @@ public final class Report {
         this.out = out;
         this.isShort = isShort;
         this.rounds = isShort ? 3 : 5;
-        this.windowMillis = isShort ? 1_000 : 2_000;
-        this.warmUpMillis = isShort ? 10_000 : 20_000;
+
+        this.warmUpMillis = isShort ? 10_000 : 30_000;
     }
 
     /** Runs the report; the arguments are those above. */
@@ -100,12 +100,12 @@ public final class Report {
         if (Files.exists(Servers.JAR) && only.matcher("rest").find()) {
             out.println("rest: Three idle server processes");
             try (Servers servers = new Servers()) {
-                Thread.sleep(3 * warmUpMillis);
+                Thread.sleep(2 * warmUpMillis);
                 page.add(Goal.atMost(
                         0.5,
                         "%",
                         "share of a core that the busiest of three idle servers uses",
-                        servers.busiestPercent(2 * warmUpMillis)));
+                        servers.busiestPercent(warmUpMillis)));
             }
         }
         boolean isWhole = !isShort && only.pattern().isEmpty() && missing.isEmpty() && Files.exists(PUBLISHED);
@@ -127,10 +127,10 @@ public final class Report {
                 Runtime.getRuntime().availableProcessors()));
         lines.add(String.format(
                 Locale.ROOT,
-                "Each system warmed up for %d s; each figure is the median of %d windows of %d s.",
+                "Clusters warmed up for %d s a process; each figure is the median of %d windows of %d s.",
                 warmUpMillis / 1_000,
                 rounds,
-                windowMillis / 1_000));
+                WINDOW_MILLIS / 1_000));
         try (InputStream versions = Report.class.getResourceAsStream("versions.txt")) {
             lines.addAll(new String(versions.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
@@ -165,11 +165,15 @@ public final class Report {
             }
             Window first = workers.get(0).run(1, 0, 0);
             int widest = Collections.max(contest.inFlight());
-            for (Worker worker : workers) {
+            for (int i = 0; i < workers.size(); i++) {
+                // Work of one thread is little code, which is compiled soon; three servers compile everything thrice.
+                long millis = widest == 1
+                        ? warmUpMillis / 5
+                        : warmUpMillis * (entries.get(i).needsServers() ? 3 : 1);
                 // Compilers get little processor time under full load; they catch up while one call runs at a time.
-                worker.run(widest, 0, warmUpMillis / 2);
-                worker.run(1, 0, warmUpMillis / 4);
-                worker.run(widest, 0, warmUpMillis / 4);
+                workers.get(i).run(widest, 0, millis / 2);
+                workers.get(i).run(1, 0, millis / 4);
+                workers.get(i).run(widest, 0, millis / 4);
             }
             Limits limits = Limits.measure(entries.stream().anyMatch(Entry::needsRedis) ? redis : "");
             List<Result> results = new ArrayList<>();
@@ -201,7 +205,7 @@ public final class Report {
         entries.forEach(entry -> windows.add(new ArrayList<>()));
         for (int round = 0; round < rounds; round++) {
             for (int i = 0; i < workers.size(); i++) {
-                windows.get(i).add(workers.get(i).run(inFlight, rate, windowMillis));
+                windows.get(i).add(workers.get(i).run(inFlight, rate, WINDOW_MILLIS));
             }
         }
         List<Result> results = new ArrayList<>();

@@ -45,6 +45,9 @@ public final class Worker implements AutoCloseable {
                 List.of("-Dsinkron.redis=" + redis, "-Djava.io.tmpdir=" + directory, "-Duser.home=" + directory));
         // Hazelcast, Infinispan and JGroups look for other machines unless they are told not to.
         command.addAll(List.of("-Djava.net.preferIPv4Stack=true", "-Dhazelcast.phone.home.enabled=false"));
+        // On two processors the JDK would start a thread for each of Hazelcast's callbacks.
+        int parallelism = Math.max(2, Runtime.getRuntime().availableProcessors() - 1);
+        command.add("-Djava.util.concurrent.ForkJoinPool.common.parallelism=" + parallelism);
         // Hazelcast is slower without these.
         command.addAll(List.of("--add-modules", "java.se", "--add-exports", "java.base/jdk.internal.ref=ALL-UNNAMED"));
         for (String opened : List.of("java.base/java.lang", "java.base/sun.nio.ch", "java.management/sun.management")) {

@@ -45,6 +45,7 @@ public final class JGroupsCounter implements Contender {
         List<RAFT> rafts = new ArrayList<>();
         for (int i = 0; i < MEMBERS.size(); i++) {
             TCP tcp = new TCP();
+            tcp.tcpNodelay(true);
             tcp.setBindAddress(InetAddress.getByName("127.0.0.1"))
                     .setBindPort(PORT + i)
                     .setPortRange(0);
