@@ -208,4 +208,12 @@ class ProposerTest {
                 bounded.submit(new LockCommand.ReadGraph(), new Purpose.ClientCall(3, 0), SECOND, leadership, 0);
         assertEquals(new Refusal.Overloaded("openCalls", 2), third.orElseThrow());
     }
+
+    @Test
+    void anAnsweredCommandLeavesNoTimerBehind() {
+        leadership.isHere = true;
+        acquire(1, SECOND, 0);
+        proposer.answered(decode(leadership.proposed.get(0)).id());
+        assertEquals(60 * SECOND, proposer.deadline(60 * SECOND));
+    }
 }

@@ -50,7 +50,11 @@ public final class Worker implements AutoCloseable {
         command.add("-Djava.util.concurrent.ForkJoinPool.common.parallelism=" + parallelism);
         // Hazelcast is slower without these.
         command.addAll(List.of("--add-modules", "java.se", "--add-exports", "java.base/jdk.internal.ref=ALL-UNNAMED"));
-        for (String opened : List.of("java.base/java.lang", "java.base/sun.nio.ch", "java.management/sun.management")) {
+        for (String opened : List.of(
+                "java.base/java.lang",
+                "java.base/sun.nio.ch",
+                "java.management/sun.management",
+                "jdk.management/com.sun.management.internal")) {
             command.addAll(List.of("--add-opens", opened + "=ALL-UNNAMED"));
         }
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), Worker.class.getName()));

@@ -12,6 +12,7 @@ import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -391,5 +392,23 @@ class QueueBrokerScenariosTest extends BrokerScenario {
         }
         assertEquals(
                 1, deliveries(cluster.await(owner, "q", dequeue(1, 0))).get(0).deliveries());
+    }
+
+    @Test
+    void aBatchIsGroupedByKindButNoRequestPassesAPurge() {
+        cluster.await(owner, "q", enqueue("old"));
+        List<String> done = new ArrayList<>();
+        cluster.witnesses.add((queue, op, answer) -> {
+            if (!(op instanceof QueueOp.Settle)) {
+                done.add(
+                        op instanceof QueueOp.Enqueue enqueue
+                                ? enqueue.messages().get(0).body().asUtf8()
+                                : op.getClass().getSimpleName());
+            }
+        });
+        List.of(enqueue("a"), enqueue("b"), dequeue(1, 0), enqueue("c"), operate(new QueueOp.Purge()), enqueue("d"))
+                .forEach(request -> owner.call("q", request, 5_000));
+        cluster.runFor(100);
+        assertEquals(List.of("a", "b", "c", "Receive", "Purge", "d"), done);
     }
 }

@@ -3,6 +3,7 @@ package io.sinkron.transport.inmemory.named;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -366,5 +367,20 @@ class NamedCacheTest {
         entries.put("b", null);
         assertThrows(NullPointerException.class, () -> cache.putAll(entries));
         assertEquals(Optional.empty(), cache.get("a"));
+    }
+
+    @Test
+    void hitsShareOneResultUntilTheValueChangesAndEachCountsOnce() {
+        var caches = numbers();
+        CoherentCache<String, Long> cache = caches.get(1);
+        caches.get(0).put("k", 5L);
+        cache.get("k"); // fetches the line
+        cache.get("k"); // keeps the decoded value
+        long before = cache.statistics().localHits();
+        assertSame(cache.get("k"), cache.get("k"));
+        assertEquals(5L, cache.get("k", key -> -1L));
+        assertEquals(before + 3, cache.statistics().localHits());
+        caches.get(0).put("k", 6L);
+        assertEquals(6L, cache.get("k", key -> -1L));
     }
 }
