@@ -17,7 +17,7 @@ import java.util.List;
  */
 final class PendingOperation {
     /** The most receipts, or ids of moves, in one script call. */
-    static final int MAX_RECEIPTS = 128;
+    static final int MAX_RECEIPTS = 64;
 
     private final long epoch;
 

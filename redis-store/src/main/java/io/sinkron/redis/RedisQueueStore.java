@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  * operations of the batch are done, as they make room.
  */
 final class RedisQueueStore implements QueueStore {
-    /** The budget of a script call, in Redis commands: about two milliseconds. */
-    static final int BUDGET = 1_000;
+    /** The budget of a script call, in Redis commands: one to two milliseconds. */
+    static final int BUDGET = 500;
 
     private static final Logger LOG = LoggerFactory.getLogger(RedisQueueStore.class);
 

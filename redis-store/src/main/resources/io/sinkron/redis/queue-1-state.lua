@@ -164,7 +164,7 @@ end
 local WHOLE = format('%d', PLACE) == '562949953421312' and '%d' or '%.0f'
 
 local function text(number)
-  return format(WHOLE, number)
+  return format(number <= MOVING and WHOLE or '%.0f', number) -- a caller's cursor may exceed any long
 end
 
 -- Takes up a queue. What is wrong with the call, if anything is.

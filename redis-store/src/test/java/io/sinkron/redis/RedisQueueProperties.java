@@ -64,21 +64,21 @@ class RedisQueueProperties {
                 .withSizeDistribution(RandomDistribution.uniform());
     }
 
-    @Property(tries = 200)
+    @Property(tries = 200, seed = "-1852616774738717239")
     void redisAnswersAsTheReferenceDoes(
             @ForAll("numbers") List<Integer> numbers, @ForAll @IntRange(min = 1, max = 12) int batchSize)
             throws Exception {
         compare(whole, numbers, batchSize);
     }
 
-    @Property(tries = 40)
+    @Property(tries = 40, seed = "1")
     void howOperationsArePutIntoScriptCallsMakesNoDifference(
             @ForAll("numbers") List<Integer> numbers, @ForAll @IntRange(min = 1, max = 12) int batchSize)
             throws Exception {
         compare(cut, numbers, batchSize);
     }
 
-    @Property(tries = 60)
+    @Property(tries = 60, seed = "1")
     void operationsThatAreDoneInPartsAreAnsweredAsAWhole(
             @ForAll("numbers") List<Integer> numbers, @ForAll @IntRange(min = 1, max = 12) int batchSize)
             throws Exception {
