@@ -107,6 +107,31 @@ class ManyConnectionsTest {
         }
     }
 
+    @Test
+    @Timeout(120)
+    void moreThanAThousandReadersOfEventsAreRefused() throws Exception {
+        List<Integer> ports = LocalNodes.freePorts(2);
+        List<RawConnection> readers = new ArrayList<>();
+        try (Program server = start(List.of(), ports)) {
+            server.awaitLine(line -> line.startsWith("ready "), PATIENCE);
+            int status = 200;
+            // A reader counts a moment after it got the head of its answer, so a few more may get in.
+            while (status == 200 && readers.size() < 1_100) {
+                RawConnection reader = new RawConnection(ports.get(1));
+                readers.add(reader);
+                status = reader.send("GET /events HTTP/1.1\r\nHost: localhost\r\n\r\n")
+                        .readOne(false)
+                        .status();
+            }
+            assertEquals(503, status);
+            assertTrue(readers.size() > 1_000, "reader " + readers.size() + " was refused");
+        } finally {
+            for (RawConnection reader : readers) {
+                reader.close();
+            }
+        }
+    }
+
     /** Checks the fastest of some requests, as other programs may have the processor. */
     private static void assertServesWithinASecond(ApiCaller api) {
         long fastest = Long.MAX_VALUE;

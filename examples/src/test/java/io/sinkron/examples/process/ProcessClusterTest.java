@@ -18,8 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class ProcessClusterTest {
     private static final long LOAD_BEFORE_MILLIS = 1_500;
-    private static final long LOAD_AFTER_MILLIS = 4_000;
-    private static final long BACK_WITHIN_MILLIS = 3_000;
+    private static final long LOAD_AFTER_MILLIS = 6_000;
+
+    /** An election and the end of a lease take about 2 s. The rest is for a split vote, and for cold JVMs beside other tests. */
+    private static final long BACK_WITHIN_MILLIS = 5_000;
 
     @TempDir
     private Path directory;
