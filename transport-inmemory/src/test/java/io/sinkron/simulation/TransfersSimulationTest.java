@@ -103,12 +103,14 @@ class TransfersSimulationTest {
         private final Accounts accounts;
         private final RandomGenerator random;
         private final Fencing fencing;
+        private final Runnable fraudCheck;
 
-        Transfers(Sinkron node, Accounts accounts, RandomGenerator random, Fencing fencing) {
+        Transfers(Sinkron node, Accounts accounts, RandomGenerator random, Fencing fencing, Runnable fraudCheck) {
             this.node = node;
             this.accounts = accounts;
             this.random = random;
             this.fencing = fencing;
+            this.fraudCheck = fraudCheck;
         }
 
         @Override
@@ -123,6 +125,7 @@ class TransfersSimulationTest {
                 boolean isRead = fencing == Fencing.READS_AND_WRITES;
                 long left = (isRead ? accounts.balance(from, token) : accounts.balance(from)) - amount;
                 long more = (isRead ? accounts.balance(to, token) : accounts.balance(to)) + amount;
+                fraudCheck.run();
                 if (fencing == Fencing.NONE) {
                     accounts.update(from, left, to, more);
                 } else {
@@ -137,7 +140,12 @@ class TransfersSimulationTest {
                 .nodes(3)
                 .clients(
                         clients,
-                        world -> new Transfers(world.node(), world.state(Accounts.class), world.random(), fencing))
+                        world -> new Transfers(
+                                world.node(),
+                                world.state(Accounts.class),
+                                world.random(),
+                                fencing,
+                                () -> world.sleep(Duration.ofMillis(100))))
                 .allow(IllegalStateException.class)
                 .invariant(
                         "no money appears or vanishes",
@@ -154,7 +162,7 @@ class TransfersSimulationTest {
     @Test
     void aTransferThatReadsWithoutTheTokenLosesMoney() {
         assertBroken(
-                "no money appears or vanishes", transfers(12, Fencing.WRITES).faults(Fault.NETWORK));
+                "no money appears or vanishes", transfers(5, Fencing.WRITES).faults(Fault.NETWORK));
     }
 
     @Tag("slow")
