@@ -51,7 +51,7 @@ public final class Report {
         this.isShort = isShort;
         this.rounds = isShort ? 3 : 5;
 
-        this.warmUpMillis = isShort ? 10_000 : 30_000;
+        this.warmUpMillis = isShort ? 10_000 : 20_000;
     }
 
     /** Runs the report; the arguments are those above. */
