@@ -46,6 +46,7 @@ end
 -- A page behind a place (rank -1 for the first one), as much of it as the budget allows: messages, those on their way to another queue, and
 -- whether there are more. The caller asks for the others, and ends the page where it has enough bytes.
 local function peek(state, rank, number, limit)
+  limit = min(limit, max(FIRST_MESSAGES, floor(budget / MESSAGE_COST))) -- no more can be shown
   local keys, dues, leaving, isMoving = {}, {}, {}, state == 'D' and rank >= MOVING
   if state == 'R' then
     local from = rank < 0 and '-inf' or '(' .. text(rank * PLACE + number)
@@ -155,7 +156,7 @@ local function sendAway(keys, to)
           groupOf(group).offered = ''
         end
       end
-      spent = spent + MESSAGE_COST
+      spent = spent + 2 * MESSAGE_COST -- it is read, and written again
       leaving[#leaving + 1] = k
       leaving[#leaving + 1] = message
     end

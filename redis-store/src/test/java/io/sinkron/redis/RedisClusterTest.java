@@ -106,8 +106,15 @@ class RedisClusterTest {
             }
             assertRefused(store, "ASK");
             move.end();
-            assertRefused(store, "MOVED");
-            repeated(store, "q", enqueue("after"));
+            try {
+                // Succeeds only if the store's regular look at the slots has just found the new node.
+                run(store, "q", enqueue("after"));
+            } catch (ExecutionException e) {
+                StoreException refusal = (StoreException) e.getCause();
+                assertFalse(refusal.isMaybeApplied());
+                assertTrue(refusal.getMessage().contains("MOVED"), refusal.getMessage());
+                repeated(store, "q", enqueue("after"));
+            }
             assertEquals(
                     List.of("before", "after"),
                     bodies(repeated(store, "q", receive(10)).get(0)));
