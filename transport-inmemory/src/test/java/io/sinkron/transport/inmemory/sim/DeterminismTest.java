@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.node.Node;
 import io.sinkron.transport.inmemory.sim.workload.ServicesWorkload;
 import io.sinkron.transport.inmemory.sim.workload.Workload;
+import io.sinkron.transport.inmemory.sim.world.Scheduler;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -73,7 +74,7 @@ class DeterminismTest {
 
     /** Where the classes in use come from, whatever started this JVM. */
     private static String classPath() {
-        return Stream.of(DeterminismTest.class, Simulation.class, Node.class, LoggerFactory.class)
+        return Stream.of(DeterminismTest.class, Scheduler.class, Node.class, LoggerFactory.class)
                 .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
                 .map(location -> Path.of(URI.create(location.toString())).toString())
                 .collect(Collectors.joining(File.pathSeparator));
