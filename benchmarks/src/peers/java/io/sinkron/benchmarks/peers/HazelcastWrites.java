@@ -29,10 +29,12 @@ public abstract class HazelcastWrites implements Contender {
         @Override
         public CompletionStage<?> operate(long number) {
             long key = number % KEYS;
+            // A composed stage may end on a thread of Hazelcast, where the next call would be refused.
             return map(number)
                     .setAsync(key, VALUE)
-                    .thenCompose(written -> map(number + 1).getAsync(key))
-                    .thenCompose(read -> map(number + 2).getAsync(key));
+                    .thenComposeAsync(written -> map(number + 1).getAsync(key))
+                    .thenComposeAsync(read -> map(number + 2).getAsync(key))
+                    .thenRunAsync(() -> {});
         }
     }
 
