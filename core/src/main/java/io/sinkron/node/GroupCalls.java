@@ -18,7 +18,6 @@ import io.sinkron.machine.raft.Raft;
 import io.sinkron.machine.raft.RaftAnswers.Reconfigured;
 import io.sinkron.machine.raft.RaftAnswers.TransferStarted;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,7 +45,7 @@ final class GroupCalls {
     private final NodeId self;
     private final Raft raft;
     private final Outputs outputs;
-    private final List<Open> open = new ArrayList<>();
+    private final LeaderRequests<Open> open = new LeaderRequests<>();
     private final Map<Long, Open> attempts = new TreeMap<>();
     private long nextAttempt;
 
@@ -66,13 +65,13 @@ final class GroupCalls {
         if (call.change().isEmpty()) {
             outputs.complete(call.id(), new Refusal.BadRequest("", "the change names no node"));
         } else {
-            begin(new Open(call, Optional.of(call.change()), Optional.empty(), now), now);
+            begin(new Open(call, Optional.of(call.change()), Optional.empty()), now);
         }
     }
 
     /** Takes a client's request to transfer leadership. */
     void call(Call.TransferLeadership call, long now) {
-        begin(new Open(call, Optional.empty(), call.to(), now), now);
+        begin(new Open(call, Optional.empty(), call.to()), now);
     }
 
     private void begin(Open call, long now) {
@@ -80,13 +79,15 @@ final class GroupCalls {
             outputs.complete(call.call.id(), new Refusal.Overloaded("groupCalls", MAX_OPEN));
             return;
         }
-        open.add(call);
-        if (raft.leader().isPresent()) {
-            ask(call, now);
-        }
+        open.open(call, call.call.deadlineNanos());
+        ask(call, now);
     }
 
     private void ask(Open call, long now) {
+        if (raft.leader().isEmpty()) {
+            open.retryAt(call, now + AGAIN_AFTER_NO_NANOS);
+            return;
+        }
         long term = raft.term();
         long attempt = nextAttempt++;
         NodeId leader = raft.leader().orElseThrow();
@@ -101,14 +102,14 @@ final class GroupCalls {
         attempts.put(attempt, call);
         call.askedTerm = term;
         call.unanswered++;
-        call.askAtNanos = now + AGAIN_AFTER_SILENCE_NANOS;
+        open.retryAt(call, now + AGAIN_AFTER_SILENCE_NANOS);
         outputs.send(leader, ask);
     }
 
     /** Takes the leader's decision. */
     void decided(Decision decision, long now) {
         Open call = attempts.remove(decision.attempt());
-        if (call == null || call.isDone) {
+        if (call == null) {
             return;
         }
         call.unanswered--;
@@ -120,7 +121,7 @@ final class GroupCalls {
             }
             case DRAINING, NOT_NOW -> {
                 call.detail = decision.detail();
-                call.askAtNanos = now + AGAIN_AFTER_NO_NANOS;
+                open.retryAt(call, now + AGAIN_AFTER_NO_NANOS);
             }
             case OTHER_CHANGE, NO_SUCH_MEMBER, BAD_REQUEST -> {
                 if (call.mayHaveEffect()) {
@@ -134,10 +135,10 @@ final class GroupCalls {
         settle();
     }
 
-    private static void taken(Open call, Decision decision, long pauseNanos, long now) {
+    private void taken(Open call, Decision decision, long pauseNanos, long now) {
         call.isTaken = true;
         call.index = Math.max(call.index, decision.index());
-        call.askAtNanos = now + pauseNanos;
+        open.retryAt(call, now + pauseNanos);
     }
 
     /**
@@ -164,7 +165,7 @@ final class GroupCalls {
 
     /** Ends calls whose result has come true. Call it whenever Raft has advanced. */
     void settle() {
-        for (Open call : List.copyOf(open)) {
+        for (Open call : open.all()) {
             if (call.change.isPresent()) {
                 Configuration group = raft.committedConfiguration();
                 if (call.isTaken && raft.commitIndex() >= call.index && isInForce(group, call.change.get())) {
@@ -203,19 +204,18 @@ final class GroupCalls {
 
     /** Sends requests that are due, and ends calls whose deadline has passed. */
     void tick(long now) {
-        boolean hasLeader = raft.leader().isPresent();
-        for (Open call : List.copyOf(open)) {
-            if (now - call.call.deadlineNanos() >= 0) {
-                end(call, atDeadline(call));
-            } else if (hasLeader && (call.askedTerm != raft.term() || now - call.askAtNanos >= 0)) {
+        open.expire(now, call -> end(call, atDeadline(call)));
+        for (Open call : open.all()) {
+            if (call.askedTerm != raft.term()) {
                 ask(call, now);
             }
         }
+        open.retry(now, call -> ask(call, now));
     }
 
     /** Ends every call as if its deadline had passed. */
     void endAll() {
-        List.copyOf(open).forEach(call -> end(call, atDeadline(call)));
+        open.all().forEach(call -> end(call, atDeadline(call)));
     }
 
     private Refusal atDeadline(Open call) {
@@ -247,21 +247,11 @@ final class GroupCalls {
 
     /** Returns when {@link #tick} is next needed; {@code far} if never. */
     long deadline(long far) {
-        long first = far;
-        boolean hasLeader = raft.leader().isPresent();
-        for (Open call : open) {
-            long next = call.call.deadlineNanos();
-            if (hasLeader && call.askAtNanos - next < 0) {
-                next = call.askAtNanos;
-            }
-            first = next - first < 0 ? next : first;
-        }
-        return first;
+        return open.deadline(far);
     }
 
     private void end(Open call, Answer answer) {
-        call.isDone = true;
-        open.remove(call);
+        open.close(call);
         attempts.values().removeIf(other -> other == call);
         outputs.complete(call.call.id(), answer);
     }
@@ -274,18 +264,15 @@ final class GroupCalls {
         Optional<NodeId> leaderBefore = Optional.empty();
         long termBefore;
         long askedTerm = -1;
-        long askAtNanos;
         long index;
         int unanswered;
         boolean isTaken;
-        boolean isDone;
         String detail = "";
 
-        Open(Call call, Optional<MembershipChange> change, Optional<NodeId> to, long now) {
+        Open(Call call, Optional<MembershipChange> change, Optional<NodeId> to) {
             this.call = call;
             this.change = change;
             this.to = to;
-            this.askAtNanos = now;
         }
 
         /** Whether the leader has accepted a request, or may have. */

@@ -10,9 +10,10 @@ import io.sinkron.machine.cluster.LeaseHolder;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.lock.LockMessage;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /**
  * Exchanges messages about leases, views and sessions between a node and its leader. As a member, this node requests
@@ -169,9 +170,7 @@ final class LeaderLink {
 
     /** When {@link #tick} is next needed. */
     long deadline() {
-        long first = lease.deadline();
-        long question = keepAlives.deadline();
-        return question - first < 0 ? question : first;
+        return keepAlives.deadline(lease.deadline());
     }
 
     /**
@@ -180,70 +179,62 @@ final class LeaderLink {
      */
     static final class KeepAlives {
         private static final long RETRY_NANOS = 200_000_000;
-        private static final long NEVER = Long.MAX_VALUE / 4;
+        private final LeaderRequests<Long> open = new LeaderRequests<>();
+        /** By the numbers of their requests. Never iterated. */
+        private final Map<Long, Call.KeepAlive> calls = new HashMap<>();
 
-        private final TreeMap<Long, PendingKeepAlive> open = new TreeMap<>();
-        private final long start;
         private long nextRequest;
 
         /**
          * @param firstRequest the number of the first request, random for this start of the node. A late answer to an
          *     earlier start confirms an older keepalive and must not be taken for an answer to a new one.
          */
-        KeepAlives(long firstRequest, long now) {
+        KeepAlives(long firstRequest) {
             this.nextRequest = firstRequest;
-            this.start = now;
         }
 
         /** Returns the request to send now. */
         LockMessage.KeepAlive ask(Call.KeepAlive call, long now) {
             long request = nextRequest++;
-            open.put(request, new PendingKeepAlive(call, now + RETRY_NANOS));
-            return new LockMessage.KeepAlive(request, call.session());
+            calls.put(request, call);
+            open.open(request, call.deadlineNanos());
+            return send(request, now);
+        }
+
+        private LockMessage.KeepAlive send(long request, long now) {
+            open.retryAt(request, now + RETRY_NANOS);
+            return new LockMessage.KeepAlive(request, calls.get(request).session());
         }
 
         /** Takes the leader's answer. Returns how the call ends, if it is still open. */
         Optional<Ended> answered(long request, long ttlMillis) {
-            PendingKeepAlive asked = open.remove(request);
-            if (asked == null) {
+            if (!open.close(request)) {
                 return Optional.empty();
             }
-            String session = asked.call.session();
+            Call.KeepAlive call = calls.remove(request);
+            String session = call.session();
             Answer answer = ttlMillis > 0
                     ? new LockAnswer.SessionOpened(session, ttlMillis)
                     : new LockAnswer.SessionExpired(session);
-            return Optional.of(new Ended(asked.call.id(), answer));
+            return Optional.of(new Ended(call.id(), answer));
         }
 
         /** Ends calls whose deadline has passed, and returns the requests to repeat. */
         Due due(long now) {
             List<Ended> ended = new ArrayList<>();
             List<LockMessage.KeepAlive> again = new ArrayList<>();
-            var items = open.entrySet().iterator();
-            while (items.hasNext()) {
-                var item = items.next();
-                PendingKeepAlive asked = item.getValue();
-                if (now - asked.call.deadlineNanos() >= 0) {
-                    items.remove();
-                    ended.add(new Ended(
-                            asked.call.id(),
-                            new Refusal.Unavailable("the leader has no quorum; retry after the next election", 500)));
-                } else if (now - asked.retryAt >= 0) {
-                    asked.retryAt = now + RETRY_NANOS;
-                    again.add(new LockMessage.KeepAlive(item.getKey(), asked.call.session()));
-                }
-            }
+            open.expire(
+                    now,
+                    request -> ended.add(new Ended(
+                            calls.remove(request).id(),
+                            new Refusal.Unavailable("the leader has no quorum; retry after the next election", 500))));
+            open.retry(now, request -> again.add(send(request, now)));
             return new Due(ended, again);
         }
 
         /** When {@link #due} has something. */
-        long deadline() {
-            long first = start + NEVER;
-            for (PendingKeepAlive asked : open.values()) {
-                long next = asked.retryAt - asked.call.deadlineNanos() < 0 ? asked.retryAt : asked.call.deadlineNanos();
-                first = next - first < 0 ? next : first;
-            }
-            return first;
+        long deadline(long far) {
+            return open.deadline(far);
         }
 
         /** A call that has its answer. */
@@ -253,16 +244,6 @@ final class LeaderLink {
         record Due(List<Ended> ended, List<LockMessage.KeepAlive> again) {
             boolean isEmpty() {
                 return ended.isEmpty() && again.isEmpty();
-            }
-        }
-
-        private static final class PendingKeepAlive {
-            final Call.KeepAlive call;
-            long retryAt;
-
-            PendingKeepAlive(Call.KeepAlive call, long retryAt) {
-                this.call = call;
-                this.retryAt = retryAt;
             }
         }
     }

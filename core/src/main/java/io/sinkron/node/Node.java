@@ -190,7 +190,7 @@ public final class Node {
                 new Member(self, incarnation, options.weight(), options.metadata(), options.level()),
                 lease,
                 duties,
-                new KeepAlives(random.nextLong() >>> NUMBER_SHIFT, now),
+                new KeepAlives(random.nextLong() >>> NUMBER_SHIFT),
                 clock,
                 outputs);
         ReplicatedStores stores = new ReplicatedStores(options.limits(), proposer, route, reads, applier, clock);

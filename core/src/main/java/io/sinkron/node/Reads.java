@@ -3,7 +3,6 @@ package io.sinkron.node;
 import io.sinkron.Answer;
 import io.sinkron.Refusal;
 import io.sinkron.common.Command.CommandBody;
-import io.sinkron.common.Timers;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueEffect;
@@ -12,11 +11,8 @@ import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.machine.raft.Raft;
 import io.sinkron.machine.raft.RaftEffects;
 import io.sinkron.machine.raft.RaftEffects.ReadDone;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,11 +39,11 @@ final class Reads {
     private final Raft raft;
     private final int maxOpen;
     private final long resendNanos;
-    private final LinkedHashMap<Long, Read> asked = new LinkedHashMap<>();
-    private final Deque<Read> refused = new ArrayDeque<>();
+    private final LeaderRequests<Read> open = new LeaderRequests<>();
+    /** By Raft's numbers of their latest attempts. Never iterated. */
+    private final Map<Long, Read> asked = new HashMap<>();
+
     private final TreeMap<Long, List<Read>> confirmed = new TreeMap<>();
-    private final Timers<Read> deadlines = new Timers<>();
-    private int open;
 
     Reads(Raft raft, NodeLimits limits) {
         this.raft = raft;
@@ -78,9 +74,8 @@ final class Reads {
 
     private static final class Read {
         private final Question question;
-        private Timers.Timer<Read> deadline;
-        private long askedNanos;
-        private boolean isDone;
+        private long attempt;
+        private boolean isRefused;
 
         Read(Question question) {
             this.question = question;
@@ -101,31 +96,34 @@ final class Reads {
      * accepted.
      */
     Optional<Refusal> submit(Question question, long deadlineNanos, long now) {
-        if (open >= maxOpen) {
+        if (open.size() >= maxOpen) {
             return Optional.of(new Refusal.Overloaded("openCalls", maxOpen));
         }
         Read read = new Read(question);
-        open++;
-        read.deadline = deadlines.schedule(deadlineNanos, read);
+        open.open(read, deadlineNanos);
         ask(read, now);
         return Optional.empty();
     }
 
     private void ask(Read read, long now) {
-        read.askedNanos = now;
-        asked.put(raft.read(now), read);
+        asked.remove(read.attempt);
+        read.attempt = raft.read(now);
+        read.isRefused = false;
+        asked.put(read.attempt, read);
+        open.retryAt(read, now + resendNanos);
     }
 
     /** Takes Raft's answers. Answers to reads that have ended or were repeated meanwhile are ignored. */
     void found(List<ReadDone> done) {
         for (ReadDone answer : done) {
             Read read = asked.remove(answer.id());
-            if (read == null || read.isDone) {
+            if (read == null) {
                 continue;
             }
             if (answer.index() == RaftEffects.REFUSED) {
-                refused.add(read);
+                read.isRefused = true;
             } else {
+                open.stopRetrying(read);
                 confirmed
                         .computeIfAbsent(answer.index(), index -> new ArrayList<>())
                         .add(read);
@@ -135,8 +133,8 @@ final class Reads {
 
     /** The leader changed: repeats the refused reads at once. */
     void leaderChanged(long now) {
-        for (Read read = refused.poll(); read != null; read = refused.poll()) {
-            if (!read.isDone) {
+        for (Read read : open.all()) {
+            if (read.isRefused) {
                 ask(read, now);
             }
         }
@@ -144,24 +142,7 @@ final class Reads {
 
     /** Repeats reads that were refused or had no answer, after a pause. */
     void resend(long now) {
-        List<Read> again = new ArrayList<>(0);
-        while (!refused.isEmpty() && now - refused.peek().askedNanos >= resendNanos) {
-            again.add(refused.poll());
-        }
-        Iterator<Read> oldestFirst = asked.values().iterator();
-        while (oldestFirst.hasNext()) {
-            Read oldest = oldestFirst.next();
-            if (now - oldest.askedNanos < resendNanos) {
-                break;
-            }
-            oldestFirst.remove();
-            again.add(oldest);
-        }
-        for (Read read : again) {
-            if (!read.isDone) {
-                ask(read, now);
-            }
-        }
+        open.retry(now, read -> ask(read, now));
     }
 
     /** Answers the reads whose index the state has reached. */
@@ -173,8 +154,7 @@ final class Reads {
         Map<Long, List<Read>> reached = confirmed.headMap(state.appliedIndex(), true);
         for (List<Read> reads : reached.values()) {
             for (Read read : reads) {
-                if (!read.isDone) {
-                    finish(read);
+                if (open.close(read)) {
                     answered.add(new Answered(read.question, answer(read.question, state, clusterTimeMillis)));
                 }
             }
@@ -216,28 +196,16 @@ final class Reads {
     /** Ends the reads whose deadline has passed. */
     List<Answered> expired(long now) {
         List<Answered> ended = new ArrayList<>(0);
-        for (Read read = deadlines.poll(now); read != null; read = deadlines.poll(now)) {
-            finish(read);
+        open.expire(now, read -> {
+            asked.remove(read.attempt);
             String reason = raft.leader().isEmpty() ? "no leader" : "a majority did not confirm the read in time";
             ended.add(new Answered(read.question, new Refusal.Unavailable(reason, 500)));
-        }
+        });
         return ended;
-    }
-
-    private void finish(Read read) {
-        read.isDone = true;
-        deadlines.cancel(read.deadline);
-        open--;
     }
 
     /** Returns when {@link #expired} or {@link #resend} is next needed. */
     long deadline(long far) {
-        long first = deadlines.earliest(far);
-        first = earlier(first, refused.isEmpty() ? far : refused.peek().askedNanos + resendNanos);
-        return earlier(first, asked.isEmpty() ? far : asked.values().iterator().next().askedNanos + resendNanos);
-    }
-
-    private static long earlier(long a, long b) {
-        return a - b < 0 ? a : b;
+        return open.deadline(far);
     }
 }

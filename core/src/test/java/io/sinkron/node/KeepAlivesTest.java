@@ -15,7 +15,7 @@ class KeepAlivesTest {
 
     @Test
     void anAnswerEndsItsCallOnce() {
-        KeepAlives keepAlives = new KeepAlives(500, 0);
+        KeepAlives keepAlives = new KeepAlives(500);
         LockMessage.KeepAlive asked = keepAlives.ask(CALL, 0);
         var ended = keepAlives.answered(asked.request(), 2_000).orElseThrow();
         assertEquals(7, ended.call());
@@ -25,8 +25,8 @@ class KeepAlivesTest {
 
     @Test
     void aLateAnswerToAnEarlierStartOfTheNodeConfirmsNothing() {
-        LockMessage.KeepAlive before = new KeepAlives(500, 0).ask(CALL, 0);
-        KeepAlives restarted = new KeepAlives(90_000, SECOND);
+        LockMessage.KeepAlive before = new KeepAlives(500).ask(CALL, 0);
+        KeepAlives restarted = new KeepAlives(90_000);
         restarted.ask(CALL, SECOND);
         assertFalse(restarted.answered(before.request(), 2_000).isPresent());
     }
