@@ -80,7 +80,11 @@ public final class ImageWire {
         public static Answer read(WireReader in) throws MalformedMessageException {
             int type = in.u8();
             if (type < RefusalWire.FIRST_OTHER) {
-                return RefusalWire.read(type, in);
+                Refusal refusal = RefusalWire.read(type, in);
+                if (refusal instanceof LockAnswer) {
+                    throw in.malformed("type " + type + " is for replies of a queue's owner only");
+                }
+                return refusal;
             }
             if (type < FIRST_QUEUE) {
                 return LockWire.readAnswer(type, in);

@@ -94,8 +94,11 @@ public final class QueueOpWire {
             out.u8(STATS);
         } else if (op instanceof QueueOp.Purge) {
             out.u8(PURGE);
-        } else {
+        } else if (op instanceof QueueOp.Drop) {
             out.u8(DROP);
+        } else {
+            throw new IllegalArgumentException(
+                    "no encoding for " + op.getClass().getName());
         }
     }
 

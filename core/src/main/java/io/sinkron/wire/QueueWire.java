@@ -81,8 +81,11 @@ public final class QueueWire {
         } else if (request.request() instanceof QueueRequest.Dequeue dequeue) {
             out.u8(DEQUEUE).varint(dequeue.max()).varint(dequeue.waitMillis());
             out.varint(dequeue.visibilityMillis()).text(dequeue.consumer());
-        } else {
+        } else if (request.request() instanceof QueueRequest.Describe) {
             out.u8(DESCRIBE);
+        } else {
+            throw new IllegalArgumentException(
+                    "no encoding for " + request.request().getClass().getName());
         }
     }
 
@@ -300,8 +303,11 @@ public final class QueueWire {
                 out.u8(IDEMPOTENCY_MISMATCH).text(a.key());
             } else if (answer instanceof QueueAnswer.StateFull a) {
                 out.u8(STATE_FULL).varint(a.budgetBytes());
-            } else {
+            } else if (answer instanceof QueueAnswer.Done) {
                 out.u8(DONE);
+            } else {
+                throw new IllegalArgumentException(
+                        "no encoding for " + answer.getClass().getName());
             }
         }
 
