@@ -2,8 +2,6 @@ package io.sinkron.machine.lock;
 
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.lock.LockMode;
-import io.sinkron.machine.lock.IdempotencyMemory.Remembered;
-import io.sinkron.machine.lock.IdempotencyMemory.Route;
 import io.sinkron.machine.lock.LockAnswer.Granted;
 import io.sinkron.machine.lock.LockAnswer.GrantedAll;
 import io.sinkron.machine.lock.LockCommand.Remember;
@@ -14,6 +12,7 @@ import io.sinkron.machine.lock.LockModel.Owner;
 import io.sinkron.machine.lock.LockModel.Session;
 import io.sinkron.machine.lock.LockModel.Ticket;
 import io.sinkron.machine.lock.LockModel.Wait;
+import io.sinkron.machine.lock.LockRecord.RememberedImage;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -132,7 +131,7 @@ final class Holds {
 
     private void remember(Session session, Remember remember, LockAnswer answer) {
         if (remember != null) {
-            state.remember(session, new Remembered(Route.ACQUIRE, remember.key(), remember.fingerprint(), answer));
+            state.remember(session, new RememberedImage(false, remember.key(), remember.fingerprint(), answer));
         }
     }
 
@@ -141,8 +140,7 @@ final class Holds {
      * it back as well.
      */
     void join(Session session, LockAnswer remembered, String key, CommandId id) {
-        List<Granted> grants = remembered instanceof GrantedAll all ? all.locks() : List.of((Granted) remembered);
-        for (Granted granted : grants) {
+        for (Granted granted : grants(remembered)) {
             Owner owner = session.owners.get(granted.owner().name());
             Lock lock = owner == null ? null : state.locks.get(granted.lock());
             Hold hold = lock == null ? null : lock.holdOf(owner);
@@ -155,6 +153,19 @@ final class Holds {
                 state.addGrant(level, id);
             }
         }
+    }
+
+    private static List<Granted> grants(LockAnswer answer) {
+        return answer instanceof GrantedAll all ? all.locks() : List.of((Granted) answer);
+    }
+
+    /** Whether the key still names a grant of this hold. It may have been forgotten and used for another lock or owner. */
+    private static boolean isRemembered(Hold hold, String key) {
+        RememberedImage known = LockState.remembered(hold.owner.session, false, key);
+        return known != null
+                && grants(known.answer()).stream()
+                        .anyMatch(granted -> granted.lock().equals(hold.lock.name)
+                                && granted.owner().name().equals(hold.owner.name));
     }
 
     /** Releases one level, and ends the hold with the last one. */
@@ -216,8 +227,8 @@ final class Holds {
      */
     private void giveBack(Level level) {
         Hold hold = level.hold;
-        if (level.key != null) {
-            state.forget(hold.owner.session, Route.ACQUIRE, level.key);
+        if (level.key != null && isRemembered(hold, level.key)) {
+            state.forgetAcquire(hold.owner.session, level.key);
         }
         boolean newest = hold.levels.last == level;
         Level upgrade = level.next;

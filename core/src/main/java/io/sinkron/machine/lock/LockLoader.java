@@ -4,9 +4,6 @@ import io.sinkron.common.Command.CommandId;
 import io.sinkron.common.InvariantViolation;
 import io.sinkron.lock.LockLimits;
 import io.sinkron.lock.LockOwner;
-import io.sinkron.machine.lock.IdempotencyMemory.Entry;
-import io.sinkron.machine.lock.IdempotencyMemory.Remembered;
-import io.sinkron.machine.lock.IdempotencyMemory.Route;
 import io.sinkron.machine.lock.LockModel.Hold;
 import io.sinkron.machine.lock.LockModel.Level;
 import io.sinkron.machine.lock.LockModel.Lock;
@@ -75,19 +72,13 @@ public final class LockLoader {
         } else if (record instanceof LockRecord.OfSession each) {
             load(each.session(), each.number());
         } else if (record instanceof LockRecord.OfKey each) {
-            session(each.session());
-            state.rememberedList.add(new Entry(each.session(), remembered(each.remembered())), each.number());
+            state.restore(session(each.session()), each.remembered(), each.number());
         } else if (record instanceof LockRecord.OfLock each) {
             load(each.lock(), each.number());
         } else {
             throw new InvariantViolation(
                     "no lock table has a " + record.getClass().getName());
         }
-    }
-
-    private static Remembered remembered(RememberedImage image) {
-        Route route = image.release() ? Route.RELEASE : Route.ACQUIRE;
-        return new Remembered(route, image.key(), image.fingerprint(), image.answer());
     }
 
     private void load(SessionImage image, long number) {

@@ -5,11 +5,13 @@ import io.sinkron.common.Command.CommandId;
 import io.sinkron.lock.DeadlockPolicy;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockOwner;
+import io.sinkron.machine.image.IdempotencyMemory;
 import io.sinkron.machine.image.ImageList.ImageElement;
 import io.sinkron.machine.lock.LockCommand.Remember;
 import io.sinkron.machine.lock.LockRecord.HoldImage;
 import io.sinkron.machine.lock.LockRecord.LevelImage;
 import io.sinkron.machine.lock.LockRecord.LockImage;
+import io.sinkron.machine.lock.LockRecord.RememberedImage;
 import io.sinkron.machine.lock.LockRecord.TicketImage;
 import io.sinkron.machine.lock.LockRecord.WaitImage;
 import java.util.ArrayList;
@@ -51,7 +53,7 @@ final class LockModel {
         /** The owners that hold or wait, by name. */
         final HashMap<String, Owner> owners = new HashMap<>(4);
         /** Null until a key is used. */
-        IdempotencyMemory memory;
+        IdempotencyMemory<String, RememberedImage> memory;
         /** Waiting acquires by their idempotency key; null until one waits. Never iterated. */
         HashMap<String, Request> keyedRequests;
 

@@ -6,11 +6,10 @@ import io.sinkron.common.Command.CommandId;
 import io.sinkron.common.HeapSize;
 import io.sinkron.lock.LockGraph.RefusedCycle;
 import io.sinkron.lock.LockLimits;
+import io.sinkron.machine.image.IdempotencyMemory;
 import io.sinkron.machine.image.ImageList;
 import io.sinkron.machine.image.ImageWalk;
 import io.sinkron.machine.image.ImageWalk.ImageSink;
-import io.sinkron.machine.lock.IdempotencyMemory.Remembered;
-import io.sinkron.machine.lock.IdempotencyMemory.Route;
 import io.sinkron.machine.lock.LockAnswer.Deadlock;
 import io.sinkron.machine.lock.LockCommand.LockSink;
 import io.sinkron.machine.lock.LockModel.Hold;
@@ -46,6 +45,7 @@ final class LockState {
     // and removals cancel out.
     static final int SESSION_BYTES = 130;
     static final int OWNER_BYTES = 80;
+    static final int REMEMBERED_BYTES = 320;
     static final int LOCK_BYTES = 94;
     /** Including its first level. */
     static final int HOLD_BYTES = 72;
@@ -78,10 +78,7 @@ final class LockState {
     /** By id. Changed only by {@link #addSession} and {@link #removeSession}. */
     final HashMap<String, Session> sessions = new HashMap<>();
     /** In the order in which they were opened. */
-    final ImageList<Session> sessionList =
-            new ImageList<>(image, session -> image.write(new LockRecord.OfSession(session.number(), head(session))));
-    /** The remembered answers of all sessions, oldest first. */
-    final ImageList<IdempotencyMemory.Entry> rememberedList = new ImageList<>(image, this::write);
+    final ImageList<Session> sessionList = new ImageList<>(image, this::write);
     /** By name. Never iterated where the order matters. */
     final HashMap<String, Lock> locks = new HashMap<>();
     /** In the order in which they were created. */
@@ -126,7 +123,7 @@ final class LockState {
         image.begin(to);
         image.write(new LockRecord.Head(lastOrder, List.copyOf(refusedCycles)));
         image.add(sessionList);
-        image.add(rememberedList);
+
         image.add(lockList);
     }
 
@@ -135,15 +132,17 @@ final class LockState {
         return image.writeSlice();
     }
 
-    /**
-     * A record may name only sessions that come before it in the image. A closed session was written when it closed.
-     */
-    private void write(IdempotencyMemory.Entry entry) {
-        Session session = sessions.get(entry.session);
-        if (session != null) {
-            sessionList.changes(session);
+    private void write(Session session) {
+        image.write(new LockRecord.OfSession(session.number(), head(session)));
+        if (session.memory != null) {
+            image.add(session.memory.all());
         }
-        image.write(new LockRecord.OfKey(entry.number(), entry.session, entry.remembered.image()));
+    }
+
+    /** A record may name only sessions that come before it in the image. */
+    private void write(Session session, IdempotencyMemory.Entry<String, RememberedImage> entry) {
+        sessionList.changes(session);
+        image.write(new LockRecord.OfKey(entry.number(), session.id, entry.value));
     }
 
     private void write(Lock lock) {
@@ -167,7 +166,7 @@ final class LockState {
         session.ownersInOrder().forEach(owner -> owners.add(owner.name));
         List<RememberedImage> remembered = new ArrayList<>();
         if (session.memory != null) {
-            session.memory.all().forEach(each -> remembered.add(each.image()));
+            session.memory.all().forEach(each -> remembered.add(each.value));
         }
         return new SessionImage(session.id, session.label, session.ttlMillis, session.node, owners, remembered);
     }
@@ -255,37 +254,56 @@ final class LockState {
         return OWNER_BYTES + HeapSize.of(owner.name);
     }
 
-    /** Restores the sessions' remembered answers, which an image has in any order. */
+    /** Restores a remembered answer; {@link #restoreMemories} follows after the last one. */
+    void restore(Session session, RememberedImage answer, long number) {
+        memory(session).load(name(answer.release(), answer.key()), answer, 0, number);
+    }
+
+    /** Completes the sessions' remembered answers, which an image has in any order. */
     void restoreMemories() {
-        rememberedList.sort();
-        for (IdempotencyMemory.Entry entry : rememberedList) {
-            IdempotencyMemory memory = memory(sessions.get(entry.session));
-            bytes -= memory.bytes();
-            memory.load(entry);
-            bytes += memory.bytes();
+        for (Session session : sessionList) {
+            if (session.memory != null) {
+                session.memory.sort();
+                bytes += session.memory.bytes();
+            }
         }
     }
 
-    void remember(Session session, Remembered remembered) {
-        IdempotencyMemory memory = memory(session);
+    /** Returns the first answer to a release or an acquire with this key; null if there is none. */
+    static RememberedImage remembered(Session session, boolean isRelease, String key) {
+        return session.memory == null ? null : session.memory.get(name(isRelease, key), 0);
+    }
+
+    /** Remembers a success. Refusals aren't remembered, so a refused request may be retried with its key. */
+    void remember(Session session, RememberedImage answer) {
+        IdempotencyMemory<String, RememberedImage> memory = memory(session);
         bytes -= memory.bytes();
-        memory.put(remembered);
+        memory.put(name(answer.release(), answer.key()), answer, 0);
+        memory.trim(limits.rememberedPerSession());
         bytes += memory.bytes();
     }
 
-    private IdempotencyMemory memory(Session session) {
-        if (session.memory == null) {
-            session.memory = new IdempotencyMemory(session.id, rememberedList, limits.rememberedPerSession());
-        }
-        return session.memory;
+    /** Forgets the answer of an acquire, which must be remembered. */
+    void forgetAcquire(Session session, String key) {
+        bytes -= session.memory.bytes();
+        session.memory.forget(name(false, key));
+        bytes += session.memory.bytes();
     }
 
-    void forget(Session session, Route route, String key) {
-        if (session.memory != null) {
-            bytes -= session.memory.bytes();
-            session.memory.forget(route, key);
-            bytes += session.memory.bytes();
+    /** An acquire and a release may use the same key. */
+    private static String name(boolean isRelease, String key) {
+        return (isRelease ? "r" : "a") + key;
+    }
+
+    private IdempotencyMemory<String, RememberedImage> memory(Session session) {
+        if (session.memory == null) {
+            session.memory = new IdempotencyMemory<>(
+                    IdempotencyMemory.FOREVER,
+                    (name, answer) -> REMEMBERED_BYTES + 2L * HeapSize.of(answer.key()),
+                    image,
+                    entry -> write(session, entry));
         }
+        return session.memory;
     }
 
     /** Returns the session's owner of this name; creates it if there is none. */

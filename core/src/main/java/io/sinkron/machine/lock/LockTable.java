@@ -10,8 +10,6 @@ import io.sinkron.lock.LockLimits;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockOwner;
 import io.sinkron.machine.image.ImageWalk.ImageSink;
-import io.sinkron.machine.lock.IdempotencyMemory.Remembered;
-import io.sinkron.machine.lock.IdempotencyMemory.Route;
 import io.sinkron.machine.lock.LockAnswer.Done;
 import io.sinkron.machine.lock.LockAnswer.ForceReleased;
 import io.sinkron.machine.lock.LockAnswer.IdempotencyMismatch;
@@ -50,6 +48,7 @@ import io.sinkron.machine.lock.LockModel.Session;
 import io.sinkron.machine.lock.LockModel.Ticket;
 import io.sinkron.machine.lock.LockModel.Wait;
 import io.sinkron.machine.lock.LockRecord.LockImage;
+import io.sinkron.machine.lock.LockRecord.RememberedImage;
 import io.sinkron.machine.lock.LockRecord.SessionImage;
 import io.sinkron.machine.lock.SessionKeeper.TimedSession;
 import java.util.ArrayList;
@@ -510,7 +509,7 @@ public final class LockTable {
         if (remember == null) {
             return false;
         }
-        Remembered known = session.memory == null ? null : session.memory.get(Route.ACQUIRE, remember.key());
+        RememberedImage known = LockState.remembered(session, false, remember.key());
         Request waiting = known == null ? LockState.keyedRequest(session, remember.key()) : null;
         if (known == null && waiting == null) {
             return false;
@@ -565,9 +564,9 @@ public final class LockTable {
         if (session == null) {
             return null;
         }
-        Remembered known = remember.isEmpty() || session.memory == null
+        RememberedImage known = remember.isEmpty()
                 ? null
-                : session.memory.get(Route.RELEASE, remember.get().key());
+                : LockState.remembered(session, true, remember.get().key());
         if (known != null) {
             boolean same = known.fingerprint() == remember.get().fingerprint();
             state.answer(id, same ? known.answer() : new IdempotencyMismatch(known.key()));
@@ -585,8 +584,8 @@ public final class LockTable {
     }
 
     private void given(CommandId id, Hold hold, Optional<Remember> remember, LockAnswer answer) {
-        remember.ifPresent(name -> state.remember(
-                hold.owner.session, new Remembered(Route.RELEASE, name.key(), name.fingerprint(), answer)));
+        remember.ifPresent(name ->
+                state.remember(hold.owner.session, new RememberedImage(true, name.key(), name.fingerprint(), answer)));
         state.answer(id, answer);
     }
 

@@ -3,6 +3,7 @@ package io.sinkron.machine.queue;
 import io.sinkron.Bytes;
 import io.sinkron.common.HeapSize;
 import io.sinkron.common.InvariantViolation;
+import io.sinkron.machine.image.IdempotencyMemory;
 import io.sinkron.machine.image.ImageList;
 import io.sinkron.machine.image.ImageList.ImageElement;
 import io.sinkron.machine.image.ImageWalk;
@@ -17,15 +18,12 @@ import io.sinkron.spi.QueueAnswer.Delivery;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueOp.Place;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
-import java.util.function.ToLongBiFunction;
 
 /**
  * One queue of the replicated store. This class defines the meaning of each {@link QueueOp}: every other
@@ -177,6 +175,9 @@ public final class QueueTable extends ImageElement<QueueTable> {
     /** The heap of an empty queue: its indexes and settings. */
     private static final int OVERHEAD_BYTES = 1_150;
 
+    /** The heap of a remembered answer without its key and value. */
+    private static final int REMEMBERED_BYTES = HeapSize.ENTRY + HeapSize.OBJECT;
+
     private record FirstAnswer(long fingerprint, QueueAnswer.Enqueued answer) {}
 
     private final String name;
@@ -185,9 +186,9 @@ public final class QueueTable extends ImageElement<QueueTable> {
     private final ImageList<MovingMessages.MovingMessage> movingList;
     private final QueueContents contents;
     private final MovingMessages moving;
-    private final TimedMemory<String, String> dedups;
-    private final TimedMemory<String, FirstAnswer> requests;
-    private final TimedMemory<Bytes, QueueAnswer.Enqueued> unsettled;
+    private final IdempotencyMemory<String, String> dedups;
+    private final IdempotencyMemory<String, FirstAnswer> requests;
+    private final IdempotencyMemory<Bytes, QueueAnswer.Enqueued> unsettled;
     private final Deliveries deliveries;
     private long epoch;
     private boolean exists;
@@ -205,19 +206,19 @@ public final class QueueTable extends ImageElement<QueueTable> {
         this.image = image;
         this.messages = new ImageList<>(image, m -> image.write(new QueueRecord.OfMessage(name, m.snapshot())));
         this.movingList = new ImageList<>(image, d -> image.write(new QueueRecord.OfMoving(name, d.snapshot())));
-        this.dedups = new TimedMemory<>(
+        this.dedups = new IdempotencyMemory<>(
                 DAY_MILLIS,
-                (dedupId, messageId) -> HeapSize.of(dedupId) + HeapSize.of(messageId),
+                (dedupId, messageId) -> REMEMBERED_BYTES + HeapSize.of(dedupId) + HeapSize.of(messageId),
                 image,
                 e -> image.write(new QueueRecord.OfDedup(name, e.number(), snapshotOfDedup(e))));
-        this.requests = new TimedMemory<>(
+        this.requests = new IdempotencyMemory<>(
                 DAY_MILLIS,
-                (key, first) -> HeapSize.of(key) + HeapSize.OBJECT + first.answer.heapBytes(),
+                (key, first) -> REMEMBERED_BYTES + HeapSize.of(key) + HeapSize.OBJECT + first.answer.heapBytes(),
                 image,
                 e -> image.write(new QueueRecord.OfRequest(name, e.number(), snapshotOfRequest(e))));
-        this.unsettled = new TimedMemory<>(
+        this.unsettled = new IdempotencyMemory<>(
                 HOUR_MILLIS,
-                (nonce, answer) -> HeapSize.of(nonce) + answer.heapBytes(),
+                (nonce, answer) -> REMEMBERED_BYTES + HeapSize.of(nonce) + answer.heapBytes(),
                 image,
                 e -> image.write(new QueueRecord.OfUnsettled(name, e.number(), snapshotOfUnsettled(e))));
         this.contents = new QueueContents(messages);
@@ -410,7 +411,7 @@ public final class QueueTable extends ImageElement<QueueTable> {
         } else if (op instanceof QueueOp.ForgetMoves forget) {
             moving.forget(forget.ids());
         } else if (op instanceof QueueOp.Settle settle) {
-            unsettled.forget(settle.nonces());
+            settle.nonces().forEach(unsettled::forget);
         } else if (op instanceof QueueOp.Pause pause) {
             deliveries.pause(pause.paused());
         } else if (op instanceof QueueOp.Drop) {
@@ -574,15 +575,16 @@ public final class QueueTable extends ImageElement<QueueTable> {
         return new QueueSnapshot(name, epoch, inside);
     }
 
-    private static QueueSnapshot.Dedup snapshotOfDedup(TimedMemory.Entry<String, String> entry) {
+    private static QueueSnapshot.Dedup snapshotOfDedup(IdempotencyMemory.Entry<String, String> entry) {
         return new QueueSnapshot.Dedup(entry.name, entry.value, entry.sinceMillis);
     }
 
-    private static QueueSnapshot.Request snapshotOfRequest(TimedMemory.Entry<String, FirstAnswer> entry) {
+    private static QueueSnapshot.Request snapshotOfRequest(IdempotencyMemory.Entry<String, FirstAnswer> entry) {
         return new QueueSnapshot.Request(entry.name, entry.value.fingerprint, entry.value.answer, entry.sinceMillis);
     }
 
-    private static QueueSnapshot.Unsettled snapshotOfUnsettled(TimedMemory.Entry<Bytes, QueueAnswer.Enqueued> entry) {
+    private static QueueSnapshot.Unsettled snapshotOfUnsettled(
+            IdempotencyMemory.Entry<Bytes, QueueAnswer.Enqueued> entry) {
         return new QueueSnapshot.Unsettled(entry.name, entry.value, entry.sinceMillis);
     }
 
@@ -709,120 +711,6 @@ public final class QueueTable extends ImageElement<QueueTable> {
             }
             messages.add(message);
             last = place;
-        }
-    }
-
-    /**
-     * A map whose entries expire after a fixed time. Entries are ordered by their times, which never decrease, so
-     * removing an expired one costs O(1). An expired entry is never returned, even before it is removed.
-     */
-    static final class TimedMemory<K, V> {
-        /** The entry's object and its time. */
-        private static final int OVERHEAD_BYTES = HeapSize.ENTRY + HeapSize.OBJECT;
-
-        /** A value and the time at which it was stored. */
-        static final class Entry<K, V> extends ImageElement<Entry<K, V>> {
-            final K name;
-            final V value;
-            final long sinceMillis;
-
-            Entry(K name, V value, long sinceMillis) {
-                this.name = name;
-                this.value = value;
-                this.sinceMillis = sinceMillis;
-            }
-        }
-
-        private final HashMap<K, Entry<K, V>> entries = new HashMap<>();
-        private final ImageList<Entry<K, V>> inOrder;
-        private final long lifetimeMillis;
-        private final ToLongBiFunction<K, V> heapBytes;
-        private long bytes;
-
-        /**
-         * Creates an empty map.
-         *
-         * @param heapBytes returns the heap that a name and its value occupy
-         * @param writer writes an entry to the open image of the walk
-         */
-        TimedMemory(
-                long lifetimeMillis, ToLongBiFunction<K, V> heapBytes, ImageWalk walk, Consumer<Entry<K, V>> writer) {
-            this.lifetimeMillis = lifetimeMillis;
-            this.heapBytes = heapBytes;
-            this.inOrder = new ImageList<>(walk, writer);
-        }
-
-        /** Returns the heap that all entries occupy. */
-        long bytes() {
-            return bytes;
-        }
-
-        /** Returns the value; null if there is none or it has expired. */
-        V get(K name, long now) {
-            Entry<K, V> entry = entries.get(name);
-            return entry == null || isOver(entry, now) ? null : entry.value;
-        }
-
-        /** Adds a value under a new name. */
-        void put(K name, V value, long now) {
-            forget(name);
-            load(name, value, now, inOrder.nextNumber());
-        }
-
-        /** Restores an entry of an image. Call {@link #sort} after the last one. */
-        void load(K name, V value, long sinceMillis, long number) {
-            Entry<K, V> entry = new Entry<>(name, value, sinceMillis);
-            entries.put(name, entry);
-            inOrder.add(entry, number);
-            bytes += sizeOf(entry);
-        }
-
-        void sort() {
-            inOrder.sort();
-        }
-
-        private void forget(K name) {
-            Entry<K, V> gone = entries.remove(name);
-            if (gone != null) {
-                inOrder.remove(gone);
-                bytes -= sizeOf(gone);
-            }
-        }
-
-        private long sizeOf(Entry<K, V> entry) {
-            return OVERHEAD_BYTES + heapBytes.applyAsLong(entry.name, entry.value);
-        }
-
-        /** Removes these entries; unknown names are ignored. */
-        void forget(List<K> names) {
-            names.forEach(this::forget);
-        }
-
-        /** Removes expired entries, up to the limit. */
-        void prune(long now, int limit) {
-            for (int i = 0; i < limit && hasOver(now); i++) {
-                forget(inOrder.first().name);
-            }
-        }
-
-        /** Whether {@link #prune} would remove an entry. */
-        boolean hasOver(long now) {
-            return !inOrder.isEmpty() && isOver(inOrder.first(), now);
-        }
-
-        void clear() {
-            entries.clear();
-            inOrder.clear();
-            bytes = 0;
-        }
-
-        /** Returns the entries in order of their times. */
-        ImageList<Entry<K, V>> all() {
-            return inOrder;
-        }
-
-        private boolean isOver(Entry<K, V> entry, long now) {
-            return now - entry.sinceMillis >= lifetimeMillis;
         }
     }
 }

@@ -333,7 +333,7 @@ class LockTableProperties {
                     bytes += LockState.OWNER_BYTES + 44 + owner.length();
                 }
                 for (LockRecord.RememberedImage remembered : session.remembered()) {
-                    bytes += IdempotencyMemory.Remembered.OVERHEAD_BYTES
+                    bytes += LockState.REMEMBERED_BYTES
                             + 2 * (44 + remembered.key().length());
                 }
             }

@@ -593,8 +593,9 @@ final class NaiveLockTable extends NaiveLockState {
                 if (grant.ids.remove(id) && grant.ids.isEmpty()) {
                     sessions.get(hold.owner.session())
                             .kept
-                            .removeIf(
-                                    kept -> !kept.release() && kept.name().key().equals(grant.key));
+                            .removeIf(kept -> !kept.release()
+                                    && kept.name().key().equals(grant.key)
+                                    && isAbout(hold, kept.answer()));
                     undo(hold, grant);
                     freed.add(hold.lock);
                     if (isUnused && holders(hold.lock).isEmpty()) {
@@ -603,6 +604,12 @@ final class NaiveLockTable extends NaiveLockState {
                 }
             }
         }
+    }
+
+    private static boolean isAbout(Hold hold, LockAnswer answer) {
+        return answer instanceof LockAnswer.Granted one
+                ? one.owner().equals(hold.owner) && one.lock().equals(hold.lock)
+                : ((LockAnswer.GrantedAll) answer).locks().stream().anyMatch(part -> isAbout(hold, part));
     }
 
     private void undo(Hold hold, Grant grant) {

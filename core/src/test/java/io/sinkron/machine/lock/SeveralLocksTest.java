@@ -237,4 +237,28 @@ class SeveralLocksTest {
         List.of(repetition, second, first).forEach(forgetful::giveBack);
         assertEquals(0, forgetful.table().lockCount());
     }
+
+    @Test
+    void givingBackAnOldGrantKeepsTheKeyOfANewerRequest() {
+        LockScript forgetful = new LockScript(new LockLimits(9, 9, 9, 9, 9, 9, 1, 9, 9, 99));
+        forgetful.open("a");
+        CommandId old = forgetful.run(keyed("key", "L"));
+        forgetful.run(keyed("another key", "M"));
+        CommandId newer = forgetful.run(keyed("key", "N"));
+        forgetful.giveBack(old);
+        CommandId repetition = forgetful.run(keyed("key", "N"));
+        assertEquals(
+                forgetful.answer(newer, LockAnswer.GrantedAll.class),
+                forgetful.answer(repetition, LockAnswer.GrantedAll.class));
+    }
+
+    private static AcquireAll keyed(String key, String lock) {
+        return new AcquireAll(
+                LockScript.owner("a/x"),
+                List.of(new Wanted(lock, E)),
+                -1,
+                "",
+                DeadlockPolicy.REJECT,
+                Optional.of(new LockCommand.Remember(key, 1)));
+    }
 }
