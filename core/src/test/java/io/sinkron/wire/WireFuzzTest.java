@@ -94,9 +94,10 @@ class WireFuzzTest {
         assertThrows(IllegalArgumentException.class, () -> ConfigurationFormat.decode(Bytes.wrap(members)));
     }
 
-/** Found by {@link #answers}: an expired session has another type in the replies of a queue's owner. */
-@Test
-void aRememberedAnswerHasOneEncoding() {
-assertThrows(MalformedMessageException.class, () -> AnswerWire.read(new WireReader(Bytes.wrap(new byte[] {7, 0}))));
-}
+    /** Found by {@link #answers}: an expired session has another type in the replies of a queue's owner. */
+    @Test
+    void aRememberedAnswerHasOneEncoding() {
+        assertThrows(
+                MalformedMessageException.class, () -> AnswerWire.read(new WireReader(Bytes.wrap(new byte[] {7, 0}))));
+    }
 }
