@@ -53,7 +53,7 @@
          "path" complains of Class-Path entries in the manifests of third-party jars. -->
     <javac.lint.test>all,-exports,-module,-requires-automatic,-requires-transitive-automatic,-path</javac.lint.test>
 
-    <test.jvm>-Xmx3g -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory}</test.jvm>
+    <test.jvm>-Xmx3g -Xmn512m -XX:+UseParallelGC -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory}</test.jvm>
 
     <!-- Libraries -->
     <slf4j.version>2.0.20</slf4j.version>
@@ -434,6 +434,7 @@
             <excludeFilterFile>${maven.multiModuleProjectDirectory}/.config/spotbugs-exclude.xml</excludeFilterFile>
             <includeTests>false</includeTests>
             <maxHeap>1024</maxHeap>
+            <jvmArgs>-XX:+UseParallelGC -XX:TieredStopAtLevel=1</jvmArgs>
           </configuration>
           <dependencies>
             <dependency>
