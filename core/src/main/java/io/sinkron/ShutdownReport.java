@@ -1,7 +1,7 @@
 package io.sinkron;
 
 import io.sinkron.common.CacheKeys;
-import io.sinkron.machine.cache.Flushed;
+import io.sinkron.machine.cache.CacheAnswer.Flushed;
 import java.util.List;
 import java.util.Optional;
 

@@ -10,7 +10,7 @@ import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.Durability;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.cache.ReadMode;
-import io.sinkron.runtime.SystemClock;
+import io.sinkron.runtime.SystemPlatform.SystemClock;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;

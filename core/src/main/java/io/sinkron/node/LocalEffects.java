@@ -11,6 +11,7 @@ import io.sinkron.lock.LockOwner;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.node.Proposer.Pending;
 import io.sinkron.node.Proposer.Pending.Purpose;
+import io.sinkron.node.ReplicatedState.StateBudget;
 import io.sinkron.node.ReplicatedState.StateSink;
 import java.util.Optional;
 

@@ -544,7 +544,7 @@ public final class Node {
 
     /**
      * Begins an orderly stop: takes no more calls and hands over leadership, queues, cache lines and the lease. The
-     * call is completed with {@link io.sinkron.machine.cache.Flushed} when no other node needs this one, or at the
+     * call is completed with {@link io.sinkron.machine.cache.CacheAnswer.Flushed} when no other node needs this one, or at the
      * deadline; then the process may end.
      */
     public void shutdown(long call, long deadlineNanos, long now) {

@@ -95,7 +95,7 @@ final class OrderlyStop {
     }
 
     /**
-     * Begins the stop. The call is completed with {@link io.sinkron.machine.cache.Flushed} when this node may stop, or
+     * Begins the stop. The call is completed with {@link io.sinkron.machine.cache.CacheAnswer.Flushed} when this node may stop, or
      * at the deadline.
      */
     void begin(long stopCall, long deadline, long now) {

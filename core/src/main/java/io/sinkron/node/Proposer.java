@@ -13,6 +13,7 @@ import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.raft.Raft;
 import io.sinkron.machine.raft.RaftAnswers.Proposed;
 import io.sinkron.machine.raft.RaftMessage.Proposals;
+import io.sinkron.node.NodeOptions.NodeLimits;
 import io.sinkron.node.Proposer.Pending.Purpose;
 import io.sinkron.wire.CommandWire;
 import java.util.ArrayList;

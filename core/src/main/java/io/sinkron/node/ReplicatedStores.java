@@ -4,6 +4,7 @@ import io.sinkron.Refusal;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.queue.QueueEffect;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
+import io.sinkron.node.NodeOptions.NodeLimits;
 import io.sinkron.node.Proposer.Pending.Purpose;
 import io.sinkron.node.Reads.Question;
 import java.util.Optional;

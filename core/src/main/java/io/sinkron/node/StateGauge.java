@@ -4,6 +4,7 @@ import io.sinkron.NodeId;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus.StateUse;
 import io.sinkron.machine.cluster.ClusterCommand;
+import io.sinkron.node.ReplicatedState.StateBudget;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -17,6 +17,8 @@ import io.sinkron.machine.queue.QueueSnapshot.QueueRecord;
 import io.sinkron.machine.queue.QueueTables;
 import io.sinkron.node.AnswerTable.Remembered;
 import io.sinkron.node.AnswerTable.RowSnapshot;
+import io.sinkron.node.NodeOptions.SharedSettings;
+import io.sinkron.node.ReplicatedState.StateBudget;
 import io.sinkron.node.ReplicatedState.StoreMove;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.MalformedMessageException;

@@ -8,6 +8,7 @@ import io.sinkron.machine.raft.RaftMessage;
 import io.sinkron.node.NodeEffect.SnapshotTask;
 import io.sinkron.node.NodeEffect.SnapshotTask.SnapshotResult;
 import io.sinkron.runtime.Meters.Histogram;
+import io.sinkron.runtime.SystemPlatform.SystemClock;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
 import io.sinkron.spi.LogStore.NoRoomException;

@@ -19,6 +19,7 @@ import io.sinkron.machine.cache.CacheRequest.Update;
 import io.sinkron.machine.cache.CacheRequest.Updater;
 import io.sinkron.machine.cache.CacheRequest.Updater.Change;
 import io.sinkron.machine.cache.LineTable.Found;
+import io.sinkron.service.LineCalls.CacheCall;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

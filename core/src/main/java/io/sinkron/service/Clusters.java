@@ -21,6 +21,7 @@ import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.node.Call;
 import io.sinkron.node.NodeOptions;
 import io.sinkron.runtime.LocalNode;
+import io.sinkron.service.Calls.Blocking;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

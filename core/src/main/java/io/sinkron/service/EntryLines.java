@@ -4,6 +4,7 @@ import io.sinkron.Bytes;
 import io.sinkron.cache.ReadMode;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.machine.cache.LineTable.Found;
+import io.sinkron.service.LineCalls.CacheCall;
 import java.util.concurrent.CompletableFuture;
 
 /**

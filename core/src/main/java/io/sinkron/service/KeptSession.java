@@ -18,6 +18,7 @@ import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.node.Call;
 import io.sinkron.runtime.Platform;
 import io.sinkron.runtime.RevocableFuture;
+import io.sinkron.service.Calls.Blocking;
 import io.sinkron.service.Taking.Wanted;
 import java.time.Duration;
 import java.util.List;

@@ -5,6 +5,7 @@ import io.sinkron.Codec;
 import io.sinkron.CodecException;
 import io.sinkron.Refusal;
 import io.sinkron.queue.Delivery;
+import io.sinkron.service.Calls.Blocking;
 import io.sinkron.spi.QueueAnswer;
 import java.time.Duration;
 import java.time.Instant;

@@ -10,6 +10,7 @@ import io.sinkron.machine.lock.LockAnswer.Granted;
 import io.sinkron.runtime.Callbacks;
 import io.sinkron.runtime.Platform;
 import io.sinkron.runtime.RevocableFuture;
+import io.sinkron.service.LineCalls.CacheCall;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;

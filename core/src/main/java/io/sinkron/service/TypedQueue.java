@@ -15,6 +15,7 @@ import io.sinkron.queue.QueueService.QueueStatus;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.queue.QueueStats;
 import io.sinkron.queue.QueuedMessage;
+import io.sinkron.service.Calls.Blocking;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueAnswer.Enqueued.Item;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.sinkron.NodeId;
 import io.sinkron.cluster.MembershipChange;
+import io.sinkron.node.NodeOptions.NodeLimits;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 

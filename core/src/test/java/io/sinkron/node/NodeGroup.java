@@ -15,6 +15,7 @@ import io.sinkron.machine.raft.RaftEffects.SnapshotPiece;
 import io.sinkron.machine.raft.RaftEffects.Write;
 import io.sinkron.node.NodeEffect.SnapshotTask;
 import io.sinkron.node.NodeEffect.SnapshotTask.SnapshotResult;
+import io.sinkron.node.NodeOptions.NodeLimits;
 import io.sinkron.spi.HardState;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;

@@ -15,6 +15,7 @@ import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.raft.RaftOptions;
 import io.sinkron.node.NodeEffect.SnapshotTask.SnapshotResult;
+import io.sinkron.node.NodeOptions.NodeLimits;
 import io.sinkron.node.StateImage.StateLoader;
 import io.sinkron.spi.MemoryOp;
 import io.sinkron.spi.MemoryValue;

@@ -15,6 +15,7 @@ import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockOwner;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.raft.RaftMessage.Proposals;
+import io.sinkron.node.NodeOptions.NodeLimits;
 import io.sinkron.node.Proposer.Pending.Purpose;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.wire.CommandWire;

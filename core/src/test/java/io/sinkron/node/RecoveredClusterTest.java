@@ -13,6 +13,7 @@ import io.sinkron.cluster.Setting;
 import io.sinkron.cluster.Settings;
 import io.sinkron.machine.raft.ConfigurationFormat;
 import io.sinkron.node.CommandMix.Step;
+import io.sinkron.node.NodeOptions.SharedSettings;
 import io.sinkron.node.ReplicatedState.StateSink;
 import io.sinkron.node.StateImage.StateCodec;
 import io.sinkron.node.StateImage.StateLoader;

@@ -23,6 +23,8 @@ import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueRequest;
+import io.sinkron.node.NodeOptions.NodeLimits;
+import io.sinkron.node.ReplicatedState.StateBudget;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.MemorySnapshot;
 import io.sinkron.spi.NewMessage;

@@ -6,7 +6,9 @@ import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cache.LineState;
 import io.sinkron.cache.ReadMode;
+import io.sinkron.common.CacheKeys;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -230,5 +232,36 @@ public sealed interface CacheAnswer extends Answer {
         public String detail() {
             return "The idempotency key '" + key + "' was used for another request";
         }
+    }
+
+    /**
+     * The answer of {@link CacheNode#flush} and {@link CacheNode#close}: the written values that main memory doesn't have.
+     * Immutable.
+     *
+     * @param remaining the number of these lines; 0 when all are saved
+     * @param atRisk how many of them have no backup at another node either; they are lost if this node stops now
+     * @param first the first of them, in the order in which they became dirty; {@link #MAX_LISTED} at most
+     */
+    record Flushed(int remaining, int atRisk, List<Unsaved> first) implements Answer {
+        /** The most lines that are listed. */
+        public static final int MAX_LISTED = 100;
+
+        /** All values are saved. */
+        public static final Flushed ALL = new Flushed(0, 0, List.of());
+
+        /** Copies the list. */
+        public Flushed {
+            first = List.copyOf(first);
+        }
+
+        /**
+         * A line that main memory doesn't have. Immutable.
+         *
+         * @param key the line's key, as in {@link CacheKeys}
+         * @param version the newest version written here
+         * @param isBackedUp whether another node holds this version, and will write it to main memory when this node has
+         *     left the view
+         */
+        public record Unsaved(Bytes key, long version, boolean isBackedUp) {}
     }
 }

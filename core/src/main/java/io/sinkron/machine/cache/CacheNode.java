@@ -10,6 +10,7 @@ import io.sinkron.cluster.View;
 import io.sinkron.common.InvariantViolation;
 import io.sinkron.common.Timers;
 import io.sinkron.machine.cache.Auditor.AuditJudge;
+import io.sinkron.machine.cache.CacheAnswer.Flushed;
 import io.sinkron.machine.cache.CacheMessage.AuditQuery;
 import io.sinkron.machine.cache.CacheMessage.AuditReply;
 import io.sinkron.machine.cache.CacheMessage.AuditedCopy;

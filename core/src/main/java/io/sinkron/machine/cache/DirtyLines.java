@@ -3,6 +3,7 @@ package io.sinkron.machine.cache;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.common.Timers;
+import io.sinkron.machine.cache.CacheAnswer.Flushed;
 import io.sinkron.machine.cache.CacheMessage.Backup;
 import io.sinkron.machine.cache.CacheMessage.BackupRelease;
 import io.sinkron.machine.cache.CacheMessage.WriteBack;

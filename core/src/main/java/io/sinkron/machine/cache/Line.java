@@ -4,6 +4,7 @@ import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.cache.LineState;
 import io.sinkron.common.Timers;
+import io.sinkron.machine.cache.CacheController.Holds;
 import io.sinkron.machine.cache.Context.Outbox.MemoryUse;
 import io.sinkron.machine.cache.PendingCalls.PendingCall;
 import io.sinkron.machine.cache.Region.Link;

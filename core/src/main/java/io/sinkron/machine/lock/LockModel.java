@@ -14,6 +14,7 @@ import io.sinkron.machine.lock.LockRecord.LockImage;
 import io.sinkron.machine.lock.LockRecord.RememberedImage;
 import io.sinkron.machine.lock.LockRecord.TicketImage;
 import io.sinkron.machine.lock.LockRecord.WaitImage;
+import io.sinkron.machine.lock.LockTable.LockReader;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

@@ -1,6 +1,7 @@
 package io.sinkron.machine.queue;
 
-import io.sinkron.machine.queue.MovingMessages.MovingMessage;
+import io.sinkron.machine.queue.QueueContents.MovingMessages;
+import io.sinkron.machine.queue.QueueContents.MovingMessages.MovingMessage;
 import io.sinkron.machine.queue.QueueContents.StoredMessage;
 import io.sinkron.queue.MessageState;
 import io.sinkron.queue.QueueSettings;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Bytes;
 import io.sinkron.Refusal;
 import io.sinkron.cache.Durability;
+import io.sinkron.machine.cache.CacheAnswer.Flushed;
 import io.sinkron.machine.cache.Line.ControllerState;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -10,6 +10,7 @@ import io.sinkron.Bytes;
 import io.sinkron.Refusal;
 import io.sinkron.cache.Durability;
 import io.sinkron.machine.cache.CacheAnswer.Updated;
+import io.sinkron.machine.cache.CacheController.Holds;
 import io.sinkron.machine.cache.CacheRequest.Updater;
 import io.sinkron.machine.cache.CacheRequest.Updater.Change;
 import io.sinkron.machine.cache.Line.ControllerState;

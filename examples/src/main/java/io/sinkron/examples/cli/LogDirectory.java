@@ -1,7 +1,7 @@
 package io.sinkron.examples.cli;
 
-import io.sinkron.wal.DirectoryInUseException;
 import io.sinkron.wal.FileDisk;
+import io.sinkron.wal.FileDisk.DirectoryInUseException;
 import io.sinkron.wal.LogInspector;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.sinkron.transport.inmemory.sim.fault;
 
 import io.sinkron.NodeId;
-import io.sinkron.machine.cache.Flushed;
+import io.sinkron.machine.cache.CacheAnswer.Flushed;
 import io.sinkron.machine.cluster.ClusterMessage;
 import io.sinkron.spi.LogStore;
 import io.sinkron.spi.Message;

@@ -478,7 +478,7 @@ public final class SimulatedNode {
      * Asks it to stop in order, as the operating system does. Its application closes the node; without one, the node is
      * closed directly.
      *
-     * @param ended gets {@link io.sinkron.machine.cache.Flushed} when the process has ended, or that the outcome is unknown if it died before
+     * @param ended gets {@link io.sinkron.machine.cache.CacheAnswer.Flushed} when the process has ended, or that the outcome is unknown if it died before
      */
     public void stop(long patienceNanos, Consumer<Answer> ended) {
         if (process == null) {
@@ -492,7 +492,7 @@ public final class SimulatedNode {
     /**
      * Asks it to stop in order, as the runtime does when it is closed. It hands over what it has, for this time at most, and then its process ends.
      *
-     * @param ended gets {@link io.sinkron.machine.cache.Flushed} when the process has ended, or that the outcome is unknown if it died before
+     * @param ended gets {@link io.sinkron.machine.cache.CacheAnswer.Flushed} when the process has ended, or that the outcome is unknown if it died before
      */
     void stopNode(long patienceNanos, Runnable end, Consumer<Answer> ended) {
         isStopping = true;
