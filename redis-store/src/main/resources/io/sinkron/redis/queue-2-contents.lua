@@ -10,10 +10,11 @@ local function count(k, change)
 end
 
 local function saveBuckets()
-  if not next(buckets) then
+  -- The newest bucket may change although no message was counted: later calls place those of a long enqueue.
+  local last = floor(sequence / BUCKET)
+  if last == newest and not next(buckets) then
     return
   end
-  local last = floor(sequence / BUCKET)
   if last ~= newest then
     local bucket = format('%010x', newest)
     buckets[bucket] = (buckets[bucket] or 0) + inNewest

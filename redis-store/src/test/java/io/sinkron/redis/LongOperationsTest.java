@@ -116,6 +116,35 @@ class LongOperationsTest {
         }
     }
 
+    @Test
+    void theOldestMessageIsFoundAfterALongEnqueueIntoAShortQueue() throws Exception {
+        ManualClock clock = new ManualClock(1_000_000);
+        try (RedisProcess redis = RedisProcess.start();
+                RedisStores stores = RedisStores.connect(
+                        redis.uri(),
+                        RedisOptions.DEFAULT,
+                        RedisStores.Parts.real().withClock(clock))) {
+            QueueStore store = stores.queueStore();
+            run(store, QUEUE, new QueueOp.Claim(), StoreCalls.enqueue("first"));
+            for (int round = 0; round < 2; round++) {
+                List<NewMessage> messages = Collections.nCopies(300, NewMessage.of(Bytes.EMPTY));
+                run(store, QUEUE, new QueueOp.Enqueue(messages, Optional.empty(), StoreCalls.nonce()));
+                QueueOp receive = new QueueOp.Receive(1_000, 0, "", StoreCalls.nonce());
+                QueueAnswer.Received received = (QueueAnswer.Received)
+                        await(store.execute(QUEUE, EPOCH, List.of(receive))).get(0);
+                run(
+                        store,
+                        QUEUE,
+                        new QueueOp.Ack(received.deliveries().stream()
+                                .map(QueueAnswer.Delivery::receipt)
+                                .toList()));
+            }
+            run(store, QUEUE, StoreCalls.enqueue("last"));
+            clock.advance(70);
+            assertEquals(70, listed(store).oldestAgeMillis());
+        }
+    }
+
     private static QueueAnswer.Counted listed(QueueStore store) throws Exception {
         return await(store.list("", 10)).get(0).counted();
     }

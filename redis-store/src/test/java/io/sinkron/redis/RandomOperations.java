@@ -111,7 +111,11 @@ final class RandomOperations {
 
     private QueueOp enqueue(SplittableRandom random) {
         List<NewMessage> messages = new ArrayList<>();
-        for (int i = 1 + random.nextInt(random.nextInt(4) == 0 ? 5 : 1); i > 0; i--) {
+        // Redis places more than 100 messages in later calls, and counts them in buckets of 256.
+        int count = random.nextInt(200) == 0
+                ? 90 + random.nextInt(250)
+                : 1 + random.nextInt(random.nextInt(4) == 0 ? 5 : 1);
+        for (int i = count; i > 0; i--) {
             messages.add(message(random));
         }
         Optional<QueueOp.Remember> remember = switch (random.nextInt(8)) {
