@@ -59,6 +59,12 @@ final class QueueCalls {
     private int underWay;
     private boolean isScheduled;
 
+    /**
+     * The most queues of the next script call. It follows how many the budget has allowed lately, because Redis parses
+     * the arguments of the others in vain, and they are sent again.
+     */
+    private int maxQueues = MAX_QUEUES;
+
     /** @param maxBytes how many bytes of arguments go into one script call, unless one queue's are more */
     QueueCalls(RedisChannel channel, RedisStores.Parts parts, long maxBytes, boolean isCluster) {
         this.channel = channel;
@@ -127,7 +133,7 @@ final class QueueCalls {
         long bytes = 0;
         int slot = -1;
         Iterator<Waiting> next = waiting.iterator();
-        while (next.hasNext() && batch.size() < MAX_QUEUES) {
+        while (next.hasNext() && batch.size() < maxQueues) {
             Waiting each = next.next();
             int itsSlot = isCluster ? SlotHash.getSlot(each.call.meta()) : 0;
             if (slot >= 0 && itsSlot != slot) {
@@ -154,6 +160,8 @@ final class QueueCalls {
         }
         synchronized (waiting) {
             underWay--;
+            maxQueues =
+                    again.isEmpty() ? Math.min(MAX_QUEUES, maxQueues + 1) : Math.max(1, batch.size() - again.size());
             outstanding -= batch.size() - again.size();
             for (int i = again.size() - 1; i >= 0; i--) {
                 waiting.addFirst(again.get(i));
