@@ -5,14 +5,29 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.sinkron.Bytes;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.stream.LongStream;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
-/** A slice equals a copy of the same range. */
+/** A slice equals a copy of the same range, and hash codes spread. */
 class BytesProperties {
+    /** Keys of {@code Codec.longs()} differ in their last bytes only. Collisions turn a cache's tables into trees. */
+    @Example
+    void consecutiveNumbersHaveDifferentHashCodes() {
+        long codes = LongStream.range(0, 100_000)
+                .mapToInt(key -> Bytes.wrap(
+                                ByteBuffer.allocate(Long.BYTES).putLong(key).array())
+                        .hashCode())
+                .distinct()
+                .count();
+        assertEquals(100_000, codes, 100);
+    }
+
     @Property(tries = 300)
     void aSliceIsWhatACopyOfThePartIs(
             @ForAll @Size(max = 50) byte[] array,
