@@ -8,6 +8,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
@@ -47,7 +48,9 @@ public final class RevocableFuture<T> extends CompletableFuture<T> {
     private final Callbacks callbacks;
     private final long deadlineNanos;
     private final AtomicReference<Result> result = new AtomicReference<>(Result.UNUSED);
-    private volatile boolean isAwaited;
+    /** The threads that wait for the call. They complete this future themselves, which saves waking another thread. */
+    private final AtomicInteger waiters = new AtomicInteger();
+
     private final Object makingLock = new Object();
     private volatile boolean isMade;
     private T made;
@@ -97,7 +100,7 @@ public final class RevocableFuture<T> extends CompletableFuture<T> {
             long deadlineNanos) {
         RevocableFuture<T> future = new RevocableFuture<>(call, making, revocation, callbacks, deadlineNanos);
         call.whenComplete((value, error) -> {
-            if (!future.isAwaited) {
+            if (future.waiters.get() == 0) {
                 callbacks.run(future::settle, deadlineNanos);
             }
         });
@@ -171,7 +174,7 @@ public final class RevocableFuture<T> extends CompletableFuture<T> {
      * @throws TimeoutException if the node hasn't ended the call some time after its deadline, as it should
      */
     public T await() throws InterruptedException, ExecutionException, TimeoutException {
-        isAwaited = true;
+        waiters.incrementAndGet();
         try {
             awaitCall(deadlineNanos + GRACE_NANOS - platform().nanos());
         } catch (InterruptedException | TimeoutException givenUp) {
@@ -202,18 +205,42 @@ public final class RevocableFuture<T> extends CompletableFuture<T> {
 
     /** Waits until the call has ended, successfully or not, and completes this future on the waiting thread. */
     private void awaitEnd() throws InterruptedException {
-        platform().await(call, Platform.FOREVER);
+        waiters.incrementAndGet();
+        try {
+            platform().await(call, Platform.FOREVER);
+        } catch (InterruptedException givenUp) {
+            stopWaiting();
+            throw givenUp;
+        }
         settle();
     }
 
     private void awaitEnd(long nanos) throws InterruptedException, TimeoutException {
-        awaitCall(nanos);
+        waiters.incrementAndGet();
+        try {
+            awaitCall(nanos);
+        } catch (InterruptedException | TimeoutException givenUp) {
+            stopWaiting();
+            throw givenUp;
+        }
         settle();
     }
 
     private void joinEnd() {
+        waiters.incrementAndGet();
         platform().awaitUninterruptibly(call, Platform.FOREVER);
         settle();
+    }
+
+    /**
+     * Leaves the completion to the executor again. The call may end just as a waiter gives up: its end reads
+     * {@link #waiters} after it is done, and this checks the call after leaving, so at least one of the two sees the other.
+     */
+    private void stopWaiting() {
+        waiters.decrementAndGet();
+        if (call.isDone()) {
+            callbacks.run(this::settle, deadlineNanos);
+        }
     }
 
     @Override

@@ -15,7 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -190,6 +192,37 @@ class RevocableFutureTest {
         other.complete("lock");
         assertEquals(4, derived.get(1, TimeUnit.SECONDS));
         assertEquals(0, none.get());
+    }
+
+    @Test
+    void aWaitingThreadRunsTheContinuationsWithoutWakingTheExecutor() throws Exception {
+        AtomicInteger handedOver = new AtomicInteger();
+        CompletableFuture<Thread> stage = future(new ScheduledThreadPoolExecutor(0, code -> {
+                    handedOver.incrementAndGet();
+                    return null;
+                }))
+                .thenApply(value -> Thread.currentThread());
+        Thread waiter = new Thread(stage::join);
+        waiter.start();
+        while (waiter.getState() != Thread.State.WAITING) {
+            Thread.onSpinWait();
+        }
+        call.complete("lock");
+        waiter.join();
+        assertEquals(waiter, stage.getNow(null));
+        assertEquals(0, handedOver.get());
+    }
+
+    @Test
+    void theExecutorRunsTheContinuationsAfterAllWaitersHaveGivenUp() throws Exception {
+        RevocableFuture<String> future = future(ForkJoinPool.commonPool());
+        CompletableFuture<String> told = new CompletableFuture<>();
+        future.thenAccept(told::complete);
+        assertThrows(TimeoutException.class, () -> future.get(1, TimeUnit.MILLISECONDS));
+        Thread.currentThread().interrupt();
+        assertThrows(InterruptedException.class, future::get);
+        call.complete("lock");
+        assertEquals("lock", told.get());
     }
 
     @Test
