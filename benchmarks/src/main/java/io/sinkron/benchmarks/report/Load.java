@@ -1,6 +1,7 @@
 package io.sinkron.benchmarks.report;
 
 import com.sun.management.ThreadMXBean;
+import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +20,7 @@ final class Load {
     private static final double NANOS_PER_MICRO = 1_000;
     private static final double NANOS_PER_SECOND = 1e9;
     private static final ThreadMXBean THREADS = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
+    private static final CompilationMXBean COMPILERS = ManagementFactory.getCompilationMXBean();
 
     private final Contender contender;
     private final AtomicLong numbers = new AtomicLong();
@@ -44,6 +46,7 @@ final class Load {
         times = new Recorder(LONGEST_NANOS, 3);
         failed = new AtomicLong();
         callerBytes.set(0);
+        long compiledMillis = COMPILERS.getTotalCompilationTime();
         long spent = 0;
         long length = millis == 0 ? LONGEST_NANOS : millis * 1_000_000;
         do {
@@ -67,6 +70,7 @@ final class Load {
                 all.getValueAtPercentile(99) / NANOS_PER_MICRO,
                 all.getValueAtPercentile(99.9) / NANOS_PER_MICRO,
                 (double) callerBytes.get() / Math.max(1, all.getTotalCount()),
+                COMPILERS.getTotalCompilationTime() - compiledMillis,
                 failed.get());
     }
 

@@ -37,12 +37,14 @@ public final class Report {
 
     private static final int OPEN_IN_FLIGHT = 256;
     private static final long WINDOW_MILLIS = 1_000;
+    private static final long WARM_UP_ROUND_MILLIS = 2_000;
+    private static final int QUIET_ROUNDS = 2;
     private static final Path PUBLISHED = Path.of("docs", "benchmarks.md");
     private static final Path SCRATCH = Path.of("benchmarks", "target", "report");
 
     private final PrintStream out;
     private final int rounds;
-    private final long warmUpMillis;
+    private final long maxWarmUpMillis;
     private final boolean isShort;
     private final Set<String> missing = new LinkedHashSet<>();
 
@@ -50,8 +52,7 @@ public final class Report {
         this.out = out;
         this.isShort = isShort;
         this.rounds = isShort ? 3 : 5;
-
-        this.warmUpMillis = isShort ? 10_000 : 20_000;
+        this.maxWarmUpMillis = isShort ? 20_000 : 60_000;
     }
 
     /** Runs the report; the arguments are those above. */
@@ -100,12 +101,12 @@ public final class Report {
         if (Files.exists(Servers.JAR) && only.matcher("rest").find()) {
             out.println("rest: Three idle server processes");
             try (Servers servers = new Servers()) {
-                Thread.sleep(2 * warmUpMillis);
+                Thread.sleep(maxWarmUpMillis);
                 page.add(Goal.atMost(
                         0.5,
                         "%",
                         "share of a core that the busiest of three idle servers uses",
-                        servers.busiestPercent(warmUpMillis)));
+                        servers.busiestPercent(maxWarmUpMillis / 3)));
             }
         }
         boolean isWhole = !isShort && only.pattern().isEmpty() && missing.isEmpty() && Files.exists(PUBLISHED);
@@ -127,8 +128,8 @@ public final class Report {
                 Runtime.getRuntime().availableProcessors()));
         lines.add(String.format(
                 Locale.ROOT,
-                "Clusters warmed up for %d s a process; each figure is the median of %d windows of %d s.",
-                warmUpMillis / 1_000,
+                "Each JVM warmed up until its compilers were nearly idle, for %d s at most.%nEach figure is the median of %d windows of %d s.",
+                maxWarmUpMillis / 1_000,
                 rounds,
                 WINDOW_MILLIS / 1_000));
         try (InputStream versions = Report.class.getResourceAsStream("versions.txt")) {
@@ -166,14 +167,7 @@ public final class Report {
             Window first = workers.get(0).run(1, 0, 0);
             int widest = Collections.max(contest.inFlight());
             for (int i = 0; i < workers.size(); i++) {
-                // Work of one thread is little code, which is compiled soon; three servers compile everything thrice.
-                long millis = widest == 1
-                        ? warmUpMillis / 5
-                        : warmUpMillis * (entries.get(i).needsServers() ? 3 : 1);
-                // Compilers get little processor time under full load; they catch up while one call runs at a time.
-                workers.get(i).run(widest, 0, millis / 2);
-                workers.get(i).run(1, 0, millis / 4);
-                workers.get(i).run(widest, 0, millis / 4);
+                warmUp(entries.get(i), workers.get(i), widest);
             }
             Limits limits = Limits.measure(entries.stream().anyMatch(Entry::needsRedis) ? redis : "");
             List<Result> results = new ArrayList<>();
@@ -196,6 +190,25 @@ public final class Report {
                 worker.close();
             }
         }
+    }
+
+    /**
+     * Puts both kinds of load on a contender until its compilers are nearly idle. A fixed time would favour systems
+     * with little code: while the compilers work, they take up to half of the processors. The compilers of servers
+     * can't be seen from here, so servers get the longest time.
+     */
+    private void warmUp(Entry entry, Worker worker, int widest) throws IOException {
+        int quietRounds = 0;
+        long spentMillis = 0;
+        while (quietRounds < QUIET_ROUNDS && spentMillis < maxWarmUpMillis) {
+            long compilingMillis =
+                    worker.run(widest, 0, WARM_UP_ROUND_MILLIS * 3 / 4).compilingMillis()
+                            + worker.run(1, 0, WARM_UP_ROUND_MILLIS / 4).compilingMillis();
+            boolean isQuiet = compilingMillis < WARM_UP_ROUND_MILLIS / 5 && !entry.needsServers();
+            quietRounds = isQuiet ? quietRounds + 1 : 0;
+            spentMillis += WARM_UP_ROUND_MILLIS;
+        }
+        out.printf(Locale.ROOT, "  %-45s warmed up for %d s%n", entry.name(), spentMillis / 1_000);
     }
 
     /** The contenders take turns, so that whatever else the machine does meets all of them. */

@@ -10,15 +10,26 @@ import java.util.Locale;
  * @param p99 99th percentile
  * @param p999 99.9th percentile
  * @param callerBytes bytes that a blocking caller's thread allocated for an operation; 0 for other callers
+ * @param compilingMillis how long the compilers of the JVM have worked meanwhile
  * @param failed operations that failed
  */
-record Window(double perSecond, double p50, double p99, double p999, double callerBytes, long failed) {
+record Window(
+        double perSecond, double p50, double p99, double p999, double callerBytes, long compilingMillis, long failed) {
     static final String WORD = "window";
 
     /** Returns the line that a worker prints. */
     String toLine() {
         return String.format(
-                Locale.ROOT, "%s %.3f %.3f %.3f %.3f %.3f %d", WORD, perSecond, p50, p99, p999, callerBytes, failed);
+                Locale.ROOT,
+                "%s %.3f %.3f %.3f %.3f %.3f %d %d",
+                WORD,
+                perSecond,
+                p50,
+                p99,
+                p999,
+                callerBytes,
+                compilingMillis,
+                failed);
     }
 
     static Window parse(String line) {
@@ -29,6 +40,7 @@ record Window(double perSecond, double p50, double p99, double p999, double call
                 Double.parseDouble(parts[3]),
                 Double.parseDouble(parts[4]),
                 Double.parseDouble(parts[5]),
-                Long.parseLong(parts[6]));
+                Long.parseLong(parts[6]),
+                Long.parseLong(parts[7]));
     }
 }

@@ -80,7 +80,9 @@ public final class Worker implements AutoCloseable {
                 "-Xms" + heapGibibytes + "g",
                 "-Xmx" + heapGibibytes + "g",
                 "-XX:+AlwaysPreTouch",
-                "-XX:+UseParallelGC"));
+                "-XX:+UseParallelGC",
+                // Under full load a single optimizing compiler gets a small share of the processors.
+                "-XX:CICompilerCount=9"));
     }
 
     private String await(String beginning) throws IOException {
