@@ -54,6 +54,9 @@
     <javac.lint.test>all,-exports,-module,-requires-automatic,-requires-transitive-automatic,-path</javac.lint.test>
 
     <test.jvm>-Xmx3g -Xmn512m -XX:+UseParallelGC -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory}</test.jvm>
+    <!-- The optimizing compiler pays only where tests compute for long. Those modules set 4. -->
+    <test.compiler.level>1</test.compiler.level>
+    <test.excluded>long</test.excluded>
 
     <!-- Libraries -->
     <slf4j.version>2.0.20</slf4j.version>
@@ -336,7 +339,7 @@
             <forkCount>2</forkCount>
             <reuseForks>true</reuseForks>
             <useModulePath>false</useModulePath>
-            <argLine>${test.jvm}</argLine>
+            <argLine>${test.jvm} -XX:TieredStopAtLevel=${test.compiler.level}</argLine>
             <includes>
               <include>**/*Test.java</include>
               <include>**/*Properties.java</include>
@@ -349,7 +352,7 @@
             </systemPropertyVariables>
           </configuration>
           <executions>
-            <!-- "mvn test": the classes that take about a second at most, before a second compiler would pay. -->
+            <!-- "mvn test": the classes that take a few seconds at most, before a second compiler would pay. -->
             <execution>
               <id>default-test</id>
               <configuration>
@@ -366,6 +369,7 @@
               </goals>
               <configuration>
                 <groups>slow</groups>
+                <excludedGroups>${test.excluded}</excludedGroups>
               </configuration>
             </execution>
           </executions>
@@ -593,6 +597,28 @@
                 <excludeArtifact>sinkron-examples</excludeArtifact>
                 <excludeArtifact>sinkron-benchmarks</excludeArtifact>
               </excludeArtifacts>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
+    <!-- Adds the tests with the tag "long", and more seeds of the simulator: mvn -B verify -Plong -->
+    <profile>
+      <id>long</id>
+      <properties>
+        <test.excluded/>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <sinkron.seeds>250</sinkron.seeds>
+                <sinkron.determinism.seeds>7</sinkron.determinism.seeds>
+              </systemPropertyVariables>
             </configuration>
           </plugin>
         </plugins>

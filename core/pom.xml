@@ -15,6 +15,7 @@
   <description>Locks, queues and coherent caches for the nodes of a cluster: the interfaces for applications, and everything but the network.</description>
 
   <properties>
+    <test.compiler.level>4</test.compiler.level>
     <!-- Packages are exported to modules that are built after this one. -->
     <javac.lint>all,-module</javac.lint>
   </properties>

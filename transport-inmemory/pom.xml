@@ -14,6 +14,10 @@
   <name>Sinkron in-memory transport</name>
   <description>Clusters of Sinkron nodes within one process, for tests: with partitions, crashes and a simulator that decides them from a seed.</description>
 
+  <properties>
+    <test.compiler.level>4</test.compiler.level>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.sinkron</groupId>

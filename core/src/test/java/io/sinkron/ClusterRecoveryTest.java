@@ -9,12 +9,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A recovery reads a log of any length in pages. What a cluster of three makes of it is tested with real servers. */
 @Timeout(60)
+@Tag("slow")
 class ClusterRecoveryTest {
     private static final int MESSAGES = 30;
     private static final int MESSAGE_BYTES = 500_000;

@@ -21,9 +21,11 @@ import io.sinkron.spi.MemoryValue;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The cache's main memory moves between the log and an external store with all its values. */
+@Tag("slow")
 class MemoryMoveTest {
     private static final long SECOND = 1_000_000_000L;
     private static final NodeId N1 = NodeId.of("n1");

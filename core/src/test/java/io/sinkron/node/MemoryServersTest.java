@@ -14,11 +14,13 @@ import io.sinkron.machine.cache.MemoryTable;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The external main memory gets a new server that lacks acknowledged writes. */
+@Tag("slow")
 class MemoryServersTest {
     private static final long SECOND = 1_000_000_000L;
     private static final Bytes KEY = Bytes.utf8("k");

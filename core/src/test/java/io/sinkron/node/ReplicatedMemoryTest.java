@@ -14,9 +14,11 @@ import io.sinkron.node.LeaderDuties.DeadKeys;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The cache's reads of the replicated main memory, and the removal of expired keys while it is idle. */
+@Tag("slow")
 class ReplicatedMemoryTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long DEAD_SECONDS = 1 + 60;

@@ -31,10 +31,12 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
 /** {@link ClusterWire} reads what it writes. Bytes that it accepts are written again as the same bytes. */
+@Tag("slow")
 class ClusterWireProperties {
     private static final int SNAPSHOT = 255;
 

@@ -35,12 +35,14 @@ import java.util.TreeMap;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.Size;
 
 /**
  * G2 for Raft's messages: the reader reads what the writer writes, and rejects all other bytes with the declared
  * exception.
  */
+@Tag("slow")
 class RaftWireProperties {
     private static byte[] encode(Message message) {
         WireWriter out = new WireWriter();

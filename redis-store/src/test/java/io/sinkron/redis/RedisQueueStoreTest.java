@@ -21,9 +21,11 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What only concerns Redis: keys, names, bytes, two stores at one queue. */
+@Tag("slow")
 class RedisQueueStoreTest {
     private final String prefix = "test-" + UUID.randomUUID();
     private RedisStores mine;

@@ -17,11 +17,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** If the protocol lacks one of its rules, an audit must find the violation. */
+@Tag("slow")
 class AuditFindsTest {
     private static final int LIMIT = 400_000;
     private static final int WALKS = 2_000;

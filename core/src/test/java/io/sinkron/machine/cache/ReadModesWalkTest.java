@@ -15,12 +15,14 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Readers of all modes beside a cluster in trouble: only those who asked for it ever meet a stale value, and they are
  * told.
  */
+@Tag("slow")
 class ReadModesWalkTest {
     private static final int SEEDS = 4;
     private static final long MARGIN_MILLIS = ReadMode.TICK_MARGIN_MILLIS;

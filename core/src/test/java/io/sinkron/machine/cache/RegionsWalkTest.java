@@ -6,12 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Bytes;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.machine.cache.CacheRequest.CacheRegion;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Regions that come, go and change beside a cluster in trouble that holds written lines for a minimum time: it stays
  * coherent, and every line is counted in one region, exactly.
  */
+@Tag("slow")
 class RegionsWalkTest {
     private static final int SEEDS = 5;
     private static final CacheOptions OPTIONS = ClusterWalk.OPTIONS.withMinHold(20 * ClusterWalk.MILLI);

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
  * set.
  */
 @Tag("slow")
+@Tag("long")
 class SymmetryTest {
     private static final List<Stage> THREE = List.of(new Stage(0b111, 0));
 

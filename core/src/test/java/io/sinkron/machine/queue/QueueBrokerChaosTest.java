@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * and views arrive at different times. Then all faults end, the queues are drained, and every message must be accounted
  * for.
  */
+@Tag("slow")
 class QueueBrokerChaosTest {
     private static final String[] NODES = {"n1", "n2", "n3"};
     private static final String[] QUEUES = {"orders", "mails"};

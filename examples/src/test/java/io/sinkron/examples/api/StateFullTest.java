@@ -16,9 +16,11 @@ import io.sinkron.examples.testkit.Specification;
 import io.sinkron.queue.QueueFullException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A cluster whose messages have used up its memory: what its clients see. */
+@Tag("slow")
 class StateFullTest {
     private static final int BODY_BYTES = 50_000;
 

@@ -37,10 +37,12 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two nodes with mutual TLS between them, https and tokens in front. */
+@Tag("slow")
 class SecurityTest {
     @TempDir
     static Path directory;

@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * many steps.
  */
 @Tag("slow")
+@Tag("long")
 class PlantedBugsAreFoundTest {
     private static final int LIMIT = 400_000;
     private static final Setup ELECTION = Setup.of(Beginning.FOLLOWERS, 3, 2);

@@ -28,6 +28,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Reading through a loader: once for all nodes, and never over a newer write. */
 @Timeout(30)
 @ExtendWith(SharedNodes.class)
+@Tag("slow")
 class LoaderTest {
     private static final CallOptions PATIENT = CallOptions.DEFAULT.within(Duration.ofSeconds(20));
 

@@ -22,10 +22,12 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The cache's external main memory gets new primaries that lack acknowledged writes. Values are lost, but no version ever stands for two of them. */
+@Tag("slow")
 class CacheFailOverTest {
     private static final long MILLI = 1_000_000;
     private static final int KEYS = 4;

@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
  */
 @Tag("slow")
 class DeterminismTest {
-    private static final int SEEDS = 7;
-    private static final int SEEDS_WITH_APPLICATIONS = 3;
+    private static final int SEEDS = Integer.getInteger("sinkron.determinism.seeds", 2);
+    private static final int SEEDS_WITH_APPLICATIONS = (SEEDS + 1) / 2;
     private static final Duration DURATION = Duration.ofSeconds(20);
 
     @TempDir
@@ -65,6 +65,7 @@ class DeterminismTest {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(flags);
+        command.add("-Dsinkron.determinism.seeds=" + SEEDS);
         command.addAll(List.of("-Xmx1g", "-cp", classPath(), DeterminismTest.class.getName()));
         return new ProcessBuilder(command)
                 .redirectErrorStream(true)

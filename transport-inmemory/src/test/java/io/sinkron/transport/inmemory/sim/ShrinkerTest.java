@@ -21,9 +21,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a failure needs is what is left of its faults. */
+@Tag("slow")
 class ShrinkerTest {
     private static final long SECOND = 1_000_000_000;
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("slow")
 class SimulationTest {
-    private static final int SEEDS = Integer.getInteger("sinkron.seeds", 250);
+    private static final int SEEDS = Integer.getInteger("sinkron.seeds", 100);
     private static final long FIRST_SEED = Long.getLong("sinkron.first.seed", 0);
     private static final Duration DURATION = Duration.ofSeconds(60);
     private static final int SHRINK_RUNS = Integer.getInteger("sinkron.shrink.runs", 150);

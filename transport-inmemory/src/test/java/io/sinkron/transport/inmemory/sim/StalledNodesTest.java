@@ -19,12 +19,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Nodes stand still in the middle of a turn: for longer than their lease, with a clock that goes on or stands still as well, while others write what they have copies of; and for less than an election
  * timeout, with another node cut off right afterwards, whose lease a leader must not take for over too early. {@code -Dsinkron.stall.seeds=N} runs N seeds.
  */
+@Tag("slow")
 class StalledNodesTest {
     private static final int SEEDS = Integer.getInteger("sinkron.stall.seeds", 4);
     private static final int NODES = 3;

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The store's new primary lacks acknowledged writes: claims, messages, receipts. What is lost is lost, but every call ends, no machine fails, and the cluster
  * serves again.
  */
+@Tag("slow")
 class StoreFailOverTest {
     private static final long MILLI = 1_000_000;
 
