@@ -283,7 +283,7 @@ final class Election {
 
     private void countPreVotes() {
         Configuration.Outcome outcome = ballot.outcome(state.configuration());
-        if (outcome == Configuration.Outcome.WON) {
+        if (outcome == Configuration.Outcome.WON && !founding.mayHaveRareSettings()) {
             campaign(Campaign.REGULAR, state.term() + 1);
         } else if (founding.isPossible()) {
             found();
@@ -458,6 +458,19 @@ final class Election {
         /** Whether all have answered and nothing prevents founding a group. */
         boolean isPossible() {
             return isFounder() && empty.containsAll(state.configuration().votingNodes()) && hasCommonestSettings();
+        }
+
+        /**
+         * Whether this node would be the first leader, and its settings may be rarer than others. If the founding
+         * election brings no leader, a regular one follows, which needs no answer of every founder.
+         */
+        boolean mayHaveRareSettings() {
+            if (state.log().lastIndex() > 0 || fingerprints.size() == 1) {
+                return false;
+            }
+            Set<NodeId> voters = Set.copyOf(state.configuration().votingNodes());
+            boolean isMajority = 2 * fingerprints.get(state.configuration().fingerprint()) > voters.size();
+            return !isMajority && !(empty.containsAll(voters) && hasCommonestSettings());
         }
 
         private boolean hasCommonestSettings() {

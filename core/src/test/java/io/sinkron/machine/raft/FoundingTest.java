@@ -95,6 +95,32 @@ class FoundingTest {
                 .expectTerm(1, 0);
     }
 
+    /** The other founders have voted already, but their election has brought no leader. */
+    @Test
+    void a_founder_with_rare_settings_does_not_win_a_later_election_among_empty_logs() {
+        long otherSettings = FOUNDERS ^ 1L << 40;
+        RaftScenario s = RaftScenario.of(3).campaign(1);
+        PreVoteRequest asked = s.underWay(1, 2, PreVoteRequest.class).get(0);
+        s.dropAll()
+                .receive(1, 2, granted(asked, otherSettings))
+                .receive(1, 3, granted(asked, otherSettings))
+                .expectTerm(1, 0);
+    }
+
+    @Test
+    void a_founder_with_the_settings_of_a_majority_wins_a_later_election_among_empty_logs() {
+        RaftScenario s = RaftScenario.of(3).campaign(1);
+        PreVoteRequest asked = s.underWay(1, 2, PreVoteRequest.class).get(0);
+        s.dropAll()
+                .receive(1, 2, granted(asked, FOUNDERS ^ 1L << 40))
+                .receive(1, 3, granted(asked, FOUNDERS))
+                .expectTerm(1, 1);
+    }
+
+    private static PreVoteResponse granted(PreVoteRequest asked, long fingerprint) {
+        return new PreVoteResponse(0, asked.term(), true, Server.FOUNDER, asked.round(), false, 0, fingerprint);
+    }
+
     @Test
     void a_request_to_an_earlier_start_of_an_empty_disk_is_ignored() {
         RaftScenario s =
