@@ -126,8 +126,9 @@ class LongOperationsTest {
                         RedisStores.Parts.real().withClock(clock))) {
             QueueStore store = stores.queueStore();
             run(store, QUEUE, new QueueOp.Claim(), StoreCalls.enqueue("first"));
-            for (int round = 0; round < 2; round++) {
-                List<NewMessage> messages = Collections.nCopies(300, NewMessage.of(Bytes.EMPTY));
+            // The long enqueue begins the second bucket, and the short ones the third.
+            for (int size : List.of(300, 100, 100, 100)) {
+                List<NewMessage> messages = Collections.nCopies(size, NewMessage.of(Bytes.EMPTY));
                 run(store, QUEUE, new QueueOp.Enqueue(messages, Optional.empty(), StoreCalls.nonce()));
                 QueueOp receive = new QueueOp.Receive(1_000, 0, "", StoreCalls.nonce());
                 QueueAnswer.Received received = (QueueAnswer.Received)
@@ -195,7 +196,7 @@ class LongOperationsTest {
         }
     }
 
-    /** What the next owner finds: each message once, in one place; none only if all were to go. */
+    /** The next owner finds each message once, in one place; none only if all were to go. */
     private static void assertAccount(QueueStore store, String queue, QueueOp operation, int messages)
             throws Exception {
         List<QueueAnswer> answers = await(store.execute(
