@@ -603,6 +603,21 @@
       </build>
     </profile>
 
+    <!-- A build without tests is for people who want the jars, so it leaves out the contributors' checks as well. -->
+    <profile>
+      <id>jars-only</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+        </property>
+      </activation>
+      <properties>
+        <spotless.check.skip>true</spotless.check.skip>
+        <spotbugs.skip>true</spotbugs.skip>
+        <invoker.skip>true</invoker.skip>
+      </properties>
+    </profile>
+
     <!-- Adds the tests with the tag "long", and more seeds of the simulator: mvn -B verify -Plong -->
     <profile>
       <id>long</id>

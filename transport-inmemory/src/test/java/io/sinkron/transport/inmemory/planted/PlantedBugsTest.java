@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every build tries that each planted bug still fits the sources. {@link PlantedSuiteTest} tries that tests find them. */
-@Tag("long")
 class PlantedBugsTest {
     @TempDir
     private Path directory;
@@ -31,6 +30,7 @@ class PlantedBugsTest {
 
     @Test
     @Tag("slow")
+    @Tag("long")
     void everyPatchStillFitsTheSourcesAndCompiles() throws IOException {
         List<PlantedBug> bugs = PlantedBug.all();
         try (BrokenClasses classes = new BrokenClasses(HuntProcess.project(), directory)) {
