@@ -331,7 +331,7 @@ public final class Sinkron implements AutoCloseable {
         return report;
     }
 
-    /** The transport of a cluster of one node: there is nobody to talk to. */
+    /** The transport of a cluster of one node. It sends nothing. */
     private static final class LoneTransport implements Transport {
         @Override
         public void start(Context context) {
@@ -340,7 +340,7 @@ public final class Sinkron implements AutoCloseable {
 
         @Override
         public void send(NodeId to, Message message) {
-            // A node was added that nobody can reach: its messages are lost, as they may be, until it is removed again.
+            // An added node can't be reached. Messages to it are lost until it is removed again.
         }
 
         @Override
@@ -355,7 +355,7 @@ public final class Sinkron implements AutoCloseable {
     }
 
     /**
-     * Puts a node together. A cluster of one node needs a name and a log; more nodes need the names of all and a {@link Transport}. What is not set has its
+     * Builds a node. A cluster of one node needs a name and a log; more nodes need the names of all and a {@link Transport}. An option that is not set has its
      * default; {@link #start} checks the whole. Not thread-safe.
      */
     public static final class Builder {
@@ -702,7 +702,7 @@ public final class Sinkron implements AutoCloseable {
         }
 
         /**
-         * Bounds what all caches together keep at this node. What leaves is still in the cluster.
+         * Limits the entries that all caches together keep at this node. Evicted entries stay in the cluster.
          *
          * @param entries 1 to 2^30; default 65 536
          * @param bytes of keys and values, from 64 KiB; default 256 MiB or an eighth of the greatest heap ({@code -Xmx}), whichever is less

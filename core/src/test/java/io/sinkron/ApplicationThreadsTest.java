@@ -76,7 +76,7 @@ class ApplicationThreadsTest {
         }
     }
 
-    /** What an application's executor may do with a task. */
+    /** The ways in which an application's executor may treat a task. */
     private enum Trouble {
         BUSY,
         REFUSES,

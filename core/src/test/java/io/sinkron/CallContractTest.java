@@ -50,7 +50,7 @@ import org.junit.jupiter.api.Timeout;
 class CallContractTest {
     private static final int TOO_MANY = 1_001;
 
-    /** What a node says without asking the cluster, also when it is closed, and what ends something. */
+    /** The calls that a node answers without the cluster, also when it is closed, and those that end something. */
     private static final Set<String> LOCAL = Set.of(
             "administration",
             "asLock",

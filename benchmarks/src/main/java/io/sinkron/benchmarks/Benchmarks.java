@@ -3,7 +3,7 @@ package io.sinkron.benchmarks;
 import io.sinkron.benchmarks.report.Report;
 import java.util.Arrays;
 
-/** What {@code benchmarks.jar} starts: {@code report} compares whole systems, everything else are JMH's arguments. */
+/** The main class of {@code benchmarks.jar}. {@code report} compares whole systems; other arguments go to JMH. */
 public final class Benchmarks {
     private Benchmarks() {}
 

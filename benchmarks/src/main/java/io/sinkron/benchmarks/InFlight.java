@@ -5,7 +5,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 
-/** Keeps a fixed number of asynchronous operations in flight until so many are done. */
+/** Keeps a fixed number of asynchronous operations in flight until the given total is done. */
 final class InFlight {
     private final int total;
     private final IntFunction<CompletionStage<?>> operation;

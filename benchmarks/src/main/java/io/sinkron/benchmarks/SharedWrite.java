@@ -26,7 +26,7 @@ import org.openjdk.jmh.annotations.TearDown;
 
 /**
  * A write to a line that other nodes share: seven nodes in this process, messages through the codec but over no network, the home neither the writer nor
- * a sharer. What is measured is thus the processors' work and the hand-overs between threads; how long it takes over links with a delay is
+ * a sharer. So this measures the processors' work and the hand-overs between threads; how long it takes over links with a delay is
  * {@code WriteLatencyTest}'s.
  */
 @State(Scope.Benchmark)

@@ -13,7 +13,7 @@ public interface CacheListener<K> {
     int MAX_PENDING_EVENTS = 4_096;
 
     /**
-     * Something has happened. What it throws is logged, and ends nothing.
+     * Handles an event. An exception is logged, and the listener stays subscribed.
      *
      * @param event what has happened
      */

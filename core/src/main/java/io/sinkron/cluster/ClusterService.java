@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * }</pre>
  *
  * <p><b>Any member takes a change.</b> One is in work at a time. A new voter catches up with the log before it votes, and a node that is removed leaves the view before the group, so
- * the others serve all the while. A change goes on once it has begun, whatever becomes of its caller and of the leader. What is so already needs no change: if the outcome of a call is unknown, repeat it
+ * the others serve all the while. A change goes on once it has begun, whatever becomes of its caller and of the leader. A change that is already in effect does nothing: if the outcome of a call is unknown, repeat it
  * or look at {@link #members}.
  *
  * <p>Changes have a blocking form and an asynchronous form {@code …Async}; both fail with the {@link SinkronException} family. Everything else answers at once, from what this node knows. Thread-safe.

@@ -53,7 +53,7 @@ public enum Setting {
         return initial;
     }
 
-    /** {@return whether this says where something is kept: it changes at the barrier of a view, when nobody uses either place} */
+    /** {@return whether this setting chooses a store; such a setting changes between two views, while no node uses either store} */
     public boolean isPlace() {
         return this == EXTERNAL_QUEUES || this == EXTERNAL_MEMORY;
     }

@@ -31,7 +31,7 @@ public interface ClientSessions {
     CompletableFuture<ClientSession> openAsync(Duration timeToLive, String label, CallOptions options);
 
     /**
-     * Opens a session under an id of the caller's. Whoever knows an id can use its session, so it must be hard to guess; an id that is in use gives that session.
+     * Opens a session with an id that the caller chooses. The id gives access to the session, so it must be hard to guess. If the id is in use, this returns the existing session.
      *
      * @param session the id, 1 to 512 bytes of UTF-8
      * @param timeToLive how long the session lives after its last sign of life, 1 s to 1 h

@@ -8,7 +8,7 @@ package io.sinkron.lock;
  * @param waitsFor the lock that it waits for
  * @param mode the mode that it asked for
  * @param heldBy the owner that it waits for, which is the next step's: a holder, or a waiter ahead in the lock's queue
- * @param heldMode the mode in which that one holds the lock, or asked for it
+ * @param heldMode the mode in which {@code heldBy} holds the lock, or asked for it
  */
 public record CycleStep(
         LockOwner owner, String label, String waitsFor, LockMode mode, LockOwner heldBy, LockMode heldMode) {}

@@ -15,7 +15,7 @@ import java.util.Optional;
  * <p>Zero means no bound, where that is allowed. Components are in milliseconds.
  *
  * @param visibilityTimeoutMillis how long a delivery stays invisible to others, 1 000 to 43 200 000
- * @param maxDeliveries after so many failed deliveries a message is dead, 0 to 1 000 000 (0: never). A delivery fails when it is given back or times out, not when
+ * @param maxDeliveries the number of failed deliveries after which a message is dead, 0 to 1 000 000 (0: never). A delivery fails when it is given back or times out, not when
  *     its consumer's session ends; {@link #EXTRA_DELIVERIES} bounds those
  * @param deadLetter the queue that dead messages move to; without one they are dropped
  * @param maxLength the most messages it may hold (ready, delayed and in flight), 0 to 1 000 000 000
@@ -37,7 +37,7 @@ public record QueueSettings(
     public static final long MAX_DELAY_MILLIS = 2_592_000_000L;
 
     /**
-     * A message is also dead after so many deliveries more than {@code maxDeliveries}, failed or not: a message that crashes its consumers isn't delivered for ever.
+     * The deliveries beyond {@code maxDeliveries}, failed or not, after which a message is dead. This stops a message that crashes its consumers.
      */
     public static final int EXTRA_DELIVERIES = 10;
 
@@ -48,7 +48,7 @@ public record QueueSettings(
      * Checks the ranges.
      *
      * @param visibilityTimeoutMillis how long a delivery stays invisible to others, 1 000 to 43 200 000
-     * @param maxDeliveries after so many failed deliveries a message is dead, 0 to 1 000 000
+     * @param maxDeliveries the number of failed deliveries after which a message is dead, 0 to 1 000 000
      * @param deadLetter the queue that dead messages move to
      * @param maxLength the most messages it may hold
      * @param retentionMillis how long a message lives at most, 0 to 2 592 000 000

@@ -181,7 +181,7 @@ final class CacheGeneration extends EntryLines {
      * The shared description of a named cache, stored in a line of the cache itself. Immutable.
      *
      * @param generation part of every entry's key, 1 at least: raising it empties the cache at one instant, at all nodes
-     * @param format what every user of the cache must agree on; empty after the cache was destroyed, until somebody uses it again
+     * @param format what every user of the cache must agree on; empty after the cache was destroyed, until it is used again
      */
     record CacheDescriptor(long generation, String format) {
         private static final byte VERSION = 1;

@@ -11,7 +11,7 @@ import java.util.Optional;
  *
  * <p>Not thread-safe: {@link #recover} comes first and once; afterwards one storage thread calls everything, but for
  * {@link #newSnapshot} and {@link #read}, which other threads call meanwhile. Any {@link IOException} from {@link #append}, {@link #sync} or {@link #saveSnapshot} leaves the store failed: every later call
- * throws, nothing is retried as if nothing was lost, and the node stops. What {@link #sync} has returned for survives a crash
+ * throws, nothing is retried as if nothing was lost, and the node stops. Data written before a completed {@link #sync} survives a crash
  * of the process and of the machine (a volatile store says in its class comment that it does not).
  */
 public interface LogStore extends AutoCloseable {

@@ -58,8 +58,8 @@ public sealed interface MemoryOp {
     }
 
     /**
-     * Forgets keys of a range, tombstones included; some of them, so that one step is short. What
-     * has gone through the range from the first cursor to the last has met every key that was there all the time. Only for keys that nobody can
+     * Forgets keys of a range, tombstones included; some of them, so that one step is short. A
+     * sweep from the first cursor to the last meets every key that was there all the time. Only for keys that no call can
      * name any more: a write-back that is still on its way afterwards is taken for the first write of its key.
      *
      * @param from the first key, inclusive

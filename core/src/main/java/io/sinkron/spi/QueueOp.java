@@ -179,7 +179,7 @@ public sealed interface QueueOp {
     }
 
     /**
-     * Removes all messages that are ready, delayed or in flight at this moment, but for those on their way to another queue. What is enqueued later
+     * Removes all messages that are ready, delayed or in flight at this moment, except those on their way to another queue. A message that is enqueued later
      * stays.
      */
     record Purge() implements QueueOp {}

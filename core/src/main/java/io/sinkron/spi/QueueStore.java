@@ -44,7 +44,7 @@ public interface QueueStore extends AutoCloseable {
     CompletionStage<List<String>> queues();
 
     /**
-     * The numbers of queues, in the order of their names; linearizable for each queue. What became due and was not swept yet counts where it was.
+     * The numbers of queues, in the order of their names; linearizable for each queue. A due message that was not swept yet counts in its previous state.
      *
      * @param after lists the queues behind this name; empty for the first ones
      * @param limit the most queues, from 1; fewer are answered only where there are no more

@@ -57,7 +57,7 @@ public interface SnapshotContent extends AutoCloseable {
         };
     }
 
-    /** Frees what it is kept in: nobody reads it any more. A file that has not become the node's snapshot by then is deleted, at the latest by the next start. Idempotent. */
+    /** Frees the content's memory or file. It must not be read afterwards. A file that has not become the node's snapshot by then is deleted, at the latest by the next start. Idempotent. */
     @Override
     void close();
 }

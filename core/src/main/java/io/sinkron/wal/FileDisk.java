@@ -422,7 +422,7 @@ public final class FileDisk implements Disk {
         }
     }
 
-    /** Another process, or another store of this one, uses the directory. Stop that one first. */
+    /** Another process, or another store of this one, uses the directory. Stop the other user first. */
     public static final class DirectoryInUseException extends IOException {
         private static final long serialVersionUID = 1L;
 

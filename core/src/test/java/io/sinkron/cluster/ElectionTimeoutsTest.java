@@ -33,7 +33,7 @@ class ElectionTimeoutsTest {
         assertEquals(LONG, LONG.towards(500, 1_000, true).towards(2_000, 4_000, true));
     }
 
-    /** Whatever is wanted next, a leader counts on no more than the voters promise: those with the committed timeouts, and, if not all have them, those with the ones before. */
+    /** For any next timeouts, a leader counts on no more than the voters promise: those with the committed timeouts, and, if not all have them, those with the ones before. */
     @Test
     void noStepCountsOnMoreThanIsPromisedBeforeOrAfterIt() {
         long[] millis = {1, 2, 5};

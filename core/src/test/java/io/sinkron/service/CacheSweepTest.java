@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** What is left of a cache's older generations in main memory goes, and nothing else does. */
+/** A sweep removes a cache's older generations from main memory, and nothing else. */
 class CacheSweepTest {
     private final MemoryTable memory = new MemoryTable();
     private final ArrayDeque<Runnable> later = new ArrayDeque<>();

@@ -134,7 +134,7 @@ final class QueueIndex {
                 .thenCompose(listed -> existing(List.copyOf(listed), 0, new ArrayList<>()));
     }
 
-    /** The numbers of queues behind a name, in the order of their names; up to so many. */
+    /** Returns the counters of up to {@code limit} queues after a name, in the order of their names. */
     CompletionStage<List<QueueInfo>> count(String clock, String after, int limit) {
         return listed(START, new TreeSet<>()).thenCompose(listed -> {
             List<String> behind = List.copyOf(listed.tailSet(after, false));

@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
  * One connection at a time, with a bound on its commands in progress. All stages fail with {@link StoreException} only. Commands that are sent in an
  * order are done in that order; a script that Redis doesn't know is sent again in full behind the others.
  *
- * <p>At the first sign that its server isn't the primary ({@link Reconnection}) the connection is given up and another one made. What was sent on the old
- * one still gets its answers; until the new one is there, calls fail at once, and surely aren't done. Thread-safe.
+ * <p>At the first sign that its server isn't the primary ({@link Reconnection}) the connection is given up and another one made. A command that was sent on the old
+ * one still gets its answer; until the new one is there, calls fail at once, and surely aren't done. Thread-safe.
  */
 final class RedisChannel {
     /** A script with its keys and arguments. */
@@ -81,7 +81,7 @@ final class RedisChannel {
     /** With {@code appendfsync everysec} Redis forces its file so often, and each write waits for it. */
     private static final long FORCE_MILLIS = 1_000;
 
-    /** A name that leads elsewhere so many times in a row has moved; once may be one of several addresses that take turns. */
+    /** How often in a row a name must resolve to another server. Once is not enough, because addresses may take turns. */
     private static final int MOVED_LOOKS = 2;
 
     private final RedisServers servers;

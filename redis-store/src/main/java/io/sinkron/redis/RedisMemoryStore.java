@@ -70,7 +70,7 @@ final class RedisMemoryStore implements MemoryStore {
                 .thenCompose(stage -> stage);
     }
 
-    /** A memory that nobody has read may have lost everything: then {@link #server} has another name before anything that it says is used. */
+    /** A memory that was never read may have lost its data. Then {@link #server} changes before any answer is used. */
     private CompletionStage<List<MemoryAnswer>> checked(List<CompletableFuture<List<Object>>> replies) {
         boolean isEmpty = replies.stream().anyMatch(reply -> reply.join().size() > 2);
         return isEmpty

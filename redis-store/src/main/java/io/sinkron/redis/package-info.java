@@ -1,7 +1,7 @@
 /**
  * Queues and the cache's main memory, kept in Redis 6.2 or newer, over Lettuce.
  *
- * <p>{@link io.sinkron.redis.RedisStores} connects and makes the two stores. What an operation means is decided by the reference models in the
+ * <p>{@link io.sinkron.redis.RedisStores} connects and makes the two stores. The meaning of each operation is defined by the reference models in the
  * core ({@code QueueTable}, {@code MemoryTable}); here it is done by Lua scripts, a batch of operations of one queue in one call, so that every
  * operation is atomic and its epoch is compared in the same step. Java turns operations into arguments and replies into answers.
  *

@@ -1,5 +1,5 @@
 -- Operations on queues. QueueTable (Java) says what each one means. The parts are one text, which Redis 7 loads once as a library of functions, and an
--- older one runs as a script; each part uses those before it. What belongs to one call is set anew by begin().
+-- older one runs as a script; each part uses those before it. begin() resets the state of a call.
 --
 -- KEYS are the "meta" keys of the queues that are called together; a Redis Cluster also needs the others, behind them. ARGV: the clock ('' for Redis'
 -- own), the budget, whether there are enqueues, how many queues there are; then for each queue the caller's epoch, the caller's name and turn, how many arguments follow, and those:
@@ -130,12 +130,12 @@ local function readAll(key, fields)
   return values
 end
 
--- What changes seldom: paused, how many messages have died, visibility, most deliveries, most messages, retention; the dead-letter queue ('' for none,
+-- The values that seldom change: paused, how many messages have died, visibility, most deliveries, most messages, retention; the dead-letter queue ('' for none,
 -- else '+' and its name); the one that was named last, as also messages that wait go there; and what is known of the enqueue whose messages are in INCOMING
 -- ('' for none). It is there as long as the queue exists.
 local SETTINGS = '>BI8I8I8I8I8I4c0I4c0I4c0'
 
--- What changes with each call: the queue's time, the sequence of the last message, how many were acknowledged, and how many are stored of the newest bucket.
+-- The values that change with each call: the queue's time, the sequence of the last message, how many were acknowledged, and how many are stored of the newest bucket.
 local STATE = '>I8I8I8i4'
 
 local clock        -- the store's time in ms
@@ -167,7 +167,7 @@ local function text(number)
   return format(number <= MOVING and WHOLE or '%.0f', number) -- a caller's cursor may exceed any long
 end
 
--- Takes up a queue. What is wrong with the call, if anything is.
+-- Reads the state of a queue. Returns an error text if the call must be refused.
 local function begin(meta, itsEpoch, itsName)
   local keys = namesOf(meta)
   META, myEpoch, me = meta, itsEpoch, itsName

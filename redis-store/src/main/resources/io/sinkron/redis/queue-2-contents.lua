@@ -131,7 +131,7 @@ local function offerAll(names)
   end
 end
 
--- What the indexes need to know of a message: from its delivery record, or from the message itself if it was never delivered; nil for none.
+-- Returns the fields of a message that the indexes need: from its delivery record, or from the message itself if it was never delivered; nil for none.
 local function load(k)
   local record = call('HGET', DELIVERIES, k)
   if record then
@@ -207,7 +207,7 @@ local function remove(k, m, state)
   end
 end
 
--- An index names a message that isn't there: somebody else deleted keys. It must not stop the queue.
+-- An index names a message that isn't there: another client deleted keys. It must not stop the queue.
 local function removeGhost(k)
   for _, key in ipairs({ READY, HELD, DELAYED, FLIGHT, EXPIRY }) do
     takeTime(key, k)

@@ -60,8 +60,8 @@ local function isDue(key, now)
   return score and score <= now
 end
 
--- Removes what has expired, ends deliveries that timed out, makes ready what is due: at most so many messages, and no more than the budget allows.
--- How many more may be touched, if that was why it ended; else 0.
+-- Removes expired messages, ends deliveries that timed out, and makes due messages ready: at most `limit` messages, within the budget.
+-- Returns the rest of the limit if the budget ended it, else 0.
 local function touch(now, limit)
   if not (isDue(EXPIRY, now) or isDue(FLIGHT, now) or isDue(DELAYED, now)) then
     return 0
@@ -124,10 +124,10 @@ local function takeReady(room, now)
   return { k }
 end
 
--- How many messages are taken together before it is known how long they are.
+-- How many messages are taken together before their size is known.
 local FIRST_MESSAGES = 8
 
--- How many messages may follow those that were done since so much was spent, if they cost as much each.
+-- Returns how many more messages the budget allows, at the cost of those done since `spent` was `before`.
 local function affordable(done, before)
   return max(1, floor(done * (budget - spent) / (spent - before)))
 end
@@ -162,7 +162,7 @@ local function deliver(k, message, record, receive, untilMillis, reply, times, d
 end
 
 -- Does receives that follow each other: their messages are read and written together. The last value of a reply is -1 if all is done; else the other messages
--- are to be asked for, and so many due ones to be touched before. Then those behind aren't answered.
+-- need another call, which first touches that number of due messages. Later receives get no reply then.
 local function receiveAll(receives, now)
   local replies, times, deliveries, consumers = {}, {}, {}, {}
   local keys, messages, records, next = {}, {}, {}, 1 -- those that are taken, and the first that isn't delivered
@@ -181,7 +181,7 @@ local function receiveAll(receives, now)
     local delivered, left, rest, untilText = {}, receive.room, 0, text(untilMillis)
     if not isCalm then
       rest = touch(now, receive.toTouch)
-      -- What is made ready later may have to come before what is taken now.
+      -- A message that becomes ready later may rank before those taken now.
       isCalm = nextDue(now) ~= 0
     end
     if rest == 0 then
@@ -328,7 +328,7 @@ local function returnConsumer(consumer, now)
   return { 'N', string.rep('1', returned), hasMoves(), member and '1' or '0' }
 end
 
--- Operations of a kind that follow each other are done together, up to so many messages.
+-- The most messages of consecutive receives, or acks, that are done together.
 local RECEIPTS = 128
 
 READ.R = function()

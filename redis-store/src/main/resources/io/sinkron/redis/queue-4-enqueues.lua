@@ -1,9 +1,9 @@
 -- How messages come in.
 
--- Requests that are over are looked for at each of so many messages, and by sweeps.
+-- The number of enqueued messages between two searches for expired requests. Sweeps search as well.
 local PRUNE_EACH = 64
 
--- So many of them are looked at together, drawn by lot: no index of their ages is kept, as most are settled soon.
+-- The size of a random sample of requests. There is no index of their ages, because most are settled soon.
 local DRAWN = 32
 
 local function pruneRequests(now, limit)
@@ -27,14 +27,14 @@ local function pruneDedups(now, limit)
   writeAll('ZREM', DEDUP_AGES, over)
 end
 
--- A message as it comes: priority, delay, ttl, dedup id ('' for none, else '+' and the id). What follows is stored as it is: group, content.
+-- A message as it comes: priority, delay, ttl, dedup id ('' for none, else '+' and the id). The rest is stored unchanged: group, content.
 local NEW = '>BI8I8I4c0'
 
--- So many messages of an enqueue are placed at once. Those of a longer one wait in INCOMING, all of them, and are placed by the next calls, in
+-- The most messages of an enqueue that are placed at once. Those of a longer one wait in INCOMING, all of them, and are placed by the next calls, in
 -- parts: an enqueue is stored wholly or not at all, and no script takes long. No other operation begins before they are placed.
 local MOST_AT_ONCE = 100
 
--- What is known of the enqueue whose messages wait: its time, the retention then, how many of them are delayed (count.lua reads these), and the
+-- The enqueue whose messages wait: its time, the retention then, how many of them are delayed (count.lua reads these), and the
 -- id tag.
 local WAITING = '>I8I8I4'
 

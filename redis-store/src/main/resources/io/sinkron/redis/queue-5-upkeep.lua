@@ -1,4 +1,4 @@
--- What administrators and the owner do.
+-- The operations of administrators and of the owner.
 
 -- The last value of the reply is how many more messages are to be touched, -1 if all is done.
 local function sweep(limit, now)

@@ -9,7 +9,7 @@ local function claim()
   return { 'c' }
 end
 
--- The same reply to each of so many operations that were read as one; nil for a single one.
+-- Returns the same reply for each of the operations that were read together; `times` is nil for a single one.
 local function repeated(reply, times)
   local replies = {}
   for i = 1, times or 1 do
@@ -67,7 +67,7 @@ local function operateAll()
   end
 end
 
--- The counts that indexes rest on are written even if an operation failed half-way, because somebody else had put garbage into a key.
+-- The counts that indexes rest on are written even if an operation failed half-way, because another client had put garbage into a key.
 local function save()
   saveGroups()
   saveBuckets()

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What a store does when Redis is away, forgets, is full, or has something else in our keys. */
+/** The behaviour of a store when Redis is away, forgets, is full, or has something else in our keys. */
 @Tag("slow")
 class RedisFailuresTest {
     private static final RedisOptions QUICK =

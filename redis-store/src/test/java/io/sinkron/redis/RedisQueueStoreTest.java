@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What only concerns Redis: keys, names, bytes, two stores at one queue. */
+/** The rules that only concern Redis: keys, names, bytes, two stores at one queue. */
 @Tag("slow")
 class RedisQueueStoreTest {
     private final String prefix = "test-" + UUID.randomUUID();

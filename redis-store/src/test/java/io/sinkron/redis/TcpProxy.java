@@ -22,7 +22,7 @@ final class TcpProxy implements AutoCloseable {
     private final AtomicInteger scriptsUntilCut = new AtomicInteger(NEVER);
     private volatile boolean isCutBehind;
 
-    /** What the cut connection was asked last, if it is to reach Redis later. */
+    /** The last request on the cut connection, if it is to reach Redis later. */
     private volatile Runnable late;
 
     private volatile boolean isLateWanted;

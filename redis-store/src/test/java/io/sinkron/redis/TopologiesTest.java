@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a URI can lead to, beside one server and a cluster. */
+/** The kinds of Redis that a URI can name, beside one server and a cluster. */
 @Tag("slow")
 class TopologiesTest {
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);

@@ -26,7 +26,7 @@ record Choices(List<Event> events, Set<String> without, long untilNanos, int var
         /** When, in true time since the start. */
         long atMillis();
 
-        /** What is tried to be left out as a whole. */
+        /** A part of a run that shrinking tries to leave out as a whole. */
         String group();
     }
 
@@ -87,7 +87,7 @@ record Choices(List<Event> events, Set<String> without, long untilNanos, int var
         return new Choices(events, more, untilNanos, variant);
     }
 
-    /** What begins up to a time. The run goes on a little longer, as its consequences may come later in another variant. */
+    /** Returns the choices that begin up to a time. The run goes on a little longer, as its consequences may come later in another variant. */
     Choices until(long nanos) {
         return new Choices(
                 events.stream()
@@ -118,7 +118,7 @@ record Choices(List<Event> events, Set<String> without, long untilNanos, int var
         return new Choices(events, without, untilNanos, other);
     }
 
-    /** What begins from this time on, so much earlier that it begins at another time. */
+    /** Returns the choices from this time on, moved to begin at an earlier time. */
     Choices from(long millis, long newMillis) {
         List<Event> later =
                 events.stream().filter(event -> event.atMillis() >= millis).toList();

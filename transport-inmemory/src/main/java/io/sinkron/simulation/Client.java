@@ -30,7 +30,7 @@ final class Client implements ClientWorld, Runnable {
     private final InstantSource clock;
 
     /**
-     * What the application draws from; each step has a generator of its own, so one step less doesn't change the
+     * The application's source of randomness; each step has a generator of its own, so one step less doesn't change the
      * others.
      */
     private SeededRandom random;

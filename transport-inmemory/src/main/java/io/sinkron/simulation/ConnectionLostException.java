@@ -1,7 +1,7 @@
 package io.sinkron.simulation;
 
 /**
- * The connection to a thing outside of the cluster broke during a call. Nobody knows whether the call had its effect,
+ * The connection to a thing outside of the cluster broke during a call. It is unknown whether the call had its effect,
  * or will still have it.
  */
 public final class ConnectionLostException extends RuntimeException {

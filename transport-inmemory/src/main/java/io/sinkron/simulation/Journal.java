@@ -99,7 +99,7 @@ final class Journal implements WorldObserver {
     }
 
     /**
-     * What a thread of the application does: in the lane of its client, of the only client in its process, or of its
+     * Records an action of an application's thread: in the lane of its client, of the only client in its process, or of its
      * node.
      */
     Open begin(Kind kind, Thread thread, String text) {
@@ -241,7 +241,7 @@ final class Journal implements WorldObserver {
         }
     }
 
-    /** What has happened up to now; what goes on ends now. */
+    /** Returns the events up to now; open ones end now. */
     Story story(Story.Headline headline) {
         List.copyOf(open).forEach(one -> one.end(one.kind == Kind.CALL ? "not answered yet" : ""));
         List<Long> tokens = new ArrayList<>(seenTokens);

@@ -5,7 +5,7 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * What a {@link Simulation.Builder} says: the same for all seeds. Immutable.
+ * The settings of a {@link Simulation.Builder}, the same for all seeds. Immutable.
  *
  * @param nodes how many nodes
  * @param clients makes the clients, one function for each

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * What the runs of a simulation did. Look at {@code steps} and {@code refused}: a simulation whose clients get nothing
+ * The statistics of a simulation's runs. Look at {@code steps} and {@code refused}: a simulation whose clients get nothing
  * done proves nothing. Immutable.
  *
  * @param runs how many runs, one for each seed

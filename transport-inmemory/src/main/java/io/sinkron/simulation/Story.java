@@ -36,7 +36,7 @@ public final class Story {
     }
 
     /**
-     * What is broken.
+     * The failure that the story tells.
      *
      * @param invariant its name
      * @param detail the values that break it; may have several lines

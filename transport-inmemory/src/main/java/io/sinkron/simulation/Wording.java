@@ -26,7 +26,7 @@ final class Wording {
 
     private Wording() {}
 
-    /** What a call asks for; empty if a client has not asked for it. */
+    /** Describes a call; empty if it is not a client's. */
     static Optional<String> of(Call call) {
         if (call instanceof Call.Replicate replicate && replicate.command() instanceof LockCommand command) {
             return of(command);
@@ -79,7 +79,7 @@ final class Wording {
                 : request instanceof CacheRequest.Update ? Optional.of("update " + key) : Optional.empty();
     }
 
-    /** What was answered; empty if it says no more than that it is done. */
+    /** Describes an answer; empty for a plain success. */
     static String of(Answer answer) {
         if (answer instanceof Refusal refusal) {
             return shortened(refusal.detail().lines().findFirst().orElse(refusal.code()));

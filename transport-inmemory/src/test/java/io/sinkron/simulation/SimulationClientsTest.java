@@ -26,7 +26,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What the clients of a simulation can rely on, and what it finds out about them. */
+/** The promises of a simulation to its clients, and the mistakes that it finds in them. */
 @Tag("slow")
 class SimulationClientsTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);

@@ -14,7 +14,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 
 /**
- * What the machine itself takes in the same minutes: nothing that syncs or asks another process can be faster.
+ * The raw limits of the machine, measured in the same minutes: nothing that syncs or asks another process can be faster.
  *
  * @param forceMicros median time to write 4 KiB to a file and sync it
  * @param roundTripMicros median time of a byte to another thread and back, over loopback TCP

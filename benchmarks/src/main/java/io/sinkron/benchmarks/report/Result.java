@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 
 /**
- * All windows of one contender with so many operations in flight.
+ * All windows of one contender at one number of operations in flight.
  *
  * @param entry the contender
  * @param inFlight operations at a time

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A contender in a JVM of its own, so that nobody's compiled code, garbage or threads are another's. The report tells it by lines on its standard input what to do: {@code IN_FLIGHT RATE MILLIS}. Not
+ * A contender in a JVM of its own, so that contenders share no compiled code, garbage or threads. The report tells it by lines on its standard input what to do: {@code IN_FLIGHT RATE MILLIS}. Not
  * thread-safe.
  */
 public final class Worker implements AutoCloseable {

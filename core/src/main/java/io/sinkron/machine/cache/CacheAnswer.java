@@ -14,7 +14,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** What a {@link CacheRequest} is answered with. Immutable. */
+/** The answer to a {@link CacheRequest}. Immutable. */
 public sealed interface CacheAnswer extends Answer {
     /**
      * The value read.
@@ -73,7 +73,7 @@ public sealed interface CacheAnswer extends Answer {
     record Updated(
             Bytes key, Effect effect, Optional<Bytes> value, long version, long expiresAtMillis, boolean repeated)
             implements CacheAnswer {
-        /** What an update has done to its key. */
+        /** The effect of an update on its key. */
         public enum Effect {
             /** Nothing: the key is as it was. */
             KEPT,
@@ -96,7 +96,7 @@ public sealed interface CacheAnswer extends Answer {
     record Claimed(Bytes key, long version, long millis) implements CacheAnswer {}
 
     /**
-     * Somebody else is loading the key.
+     * Another caller is loading the key.
      *
      * @param key the key
      * @param version of that claim, for {@link CacheRequest.Await}

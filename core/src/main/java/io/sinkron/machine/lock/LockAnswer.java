@@ -14,7 +14,7 @@ import io.sinkron.lock.LockStatus.Waiter;
 import io.sinkron.lock.SessionStatus;
 import java.util.List;
 
-/** What a {@link LockCommand} is answered with. Immutable. */
+/** The answer to a {@link LockCommand}. Immutable. */
 public sealed interface LockAnswer extends Answer {
     /**
      * The session is open.
@@ -96,7 +96,7 @@ public sealed interface LockAnswer extends Answer {
      * @param lock its name
      * @param holders who holds it, the oldest first
      * @param waiters who waits for it, the next one first
-     * @param keptMillis for how long nobody gets it after its last hold, because that asked for a least time;
+     * @param keptMillis how long the lock stays unavailable after its last hold, which asked for a minimum time;
      *     otherwise 0
      */
     record LockView(String lock, List<Holder> holders, List<Waiter> waiters, long keptMillis) implements LockAnswer {
@@ -106,7 +106,7 @@ public sealed interface LockAnswer extends Answer {
          * @param lock its name
          * @param holders who holds it, the oldest first
          * @param waiters who waits for it, the next one first
-         * @param keptMillis for how long nobody gets it after its last hold, because that asked for a least
+         * @param keptMillis how long the lock stays unavailable after its last hold, which asked for a minimum
          *     time
          */
         public LockView {
@@ -176,7 +176,7 @@ public sealed interface LockAnswer extends Answer {
      * @param holders who held it at the end of the wait, the oldest first; at most
      *     {@link LockLimits#holdersNamed}
      * @param waitedMillis how long the request waited, in milliseconds
-     * @param keptMillis for how long nobody gets the lock after its last hold, because that asked for a least
+     * @param keptMillis how long the lock stays unavailable after its last hold, which asked for a minimum
      *     time; otherwise 0
      */
     record LockTimeout(String lock, List<Holder> holders, long waitedMillis, long keptMillis)
@@ -187,8 +187,8 @@ public sealed interface LockAnswer extends Answer {
          * @param lock the lock's name
          * @param holders who held it at the end of the wait, the oldest first
          * @param waitedMillis how long the request waited, in milliseconds
-         * @param keptMillis for how long nobody gets the lock after its last hold, because that asked for a
-         *     least time
+         * @param keptMillis how long the lock stays unavailable after its last hold, which asked for a
+         *     minimum time
          */
         public LockTimeout {
             holders = List.copyOf(holders);

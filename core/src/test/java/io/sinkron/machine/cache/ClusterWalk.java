@@ -292,7 +292,7 @@ final class ClusterWalk {
         }
         if (answer instanceof CacheAnswer.Value value) {
             boolean isExpired = value.expiresAtMillis() != 0 && value.expiresAtMillis() <= now / MILLI;
-            // What another call than a read has found is answered when it is safe, and may have expired meanwhile.
+            // A call other than a read is answered once its value is safe. The value may have expired meanwhile.
             require(
                     !isExpired || !(call.request() instanceof CacheRequest.Get),
                     call.key().asUtf8() + " was read after it had expired");

@@ -99,7 +99,7 @@ class HomeTransitionTableTest {
         return home.take(new Replica.Deliver(node, message));
     }
 
-    /** What the home does; empty for what can't happen in this state, as nothing is asked of main memory. */
+    /** The home's reaction; empty for an event that can't happen in this state, as nothing is asked of main memory. */
     private Optional<List<CacheEffect>> happen(String state, String event) {
         boolean isFetching = state.equals("Fetch");
         return switch (event) {
@@ -147,7 +147,7 @@ class HomeTransitionTableTest {
         return isIdle ? "Idle" : stateOfTransaction();
     }
 
-    /** What it sends again when time passes tells what it waits for. */
+    /** The messages that it repeats as time passes show what it waits for. */
     private String stateOfTransaction() {
         for (CacheEffect effect : home.take(new Replica.Timeout())) {
             if (effect instanceof CacheEffect.Send send && send.message() instanceof Snoop) {

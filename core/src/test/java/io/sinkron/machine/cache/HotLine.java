@@ -36,7 +36,7 @@ final class HotLine {
     private long now = -1_000_000_000L;
     private long order;
 
-    /** What was counted. */
+    /** The counts. */
     int messages;
 
     final int[] done;

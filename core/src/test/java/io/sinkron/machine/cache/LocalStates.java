@@ -43,7 +43,7 @@ final class LocalStates {
         return facts.size();
     }
 
-    /** What is known of each line. */
+    /** The known state of each line. */
     List<Replica.Facts> facts(int state) {
         return facts.get(state);
     }

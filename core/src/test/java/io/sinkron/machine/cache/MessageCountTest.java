@@ -111,7 +111,7 @@ class MessageCountTest {
         }
     }
 
-    /** What is counted: the operation, after what went before. */
+    /** The operation whose messages are counted, after its preparation. */
     private record Operation(String name, Consumer<Cluster> before, Consumer<Cluster> counted) {
         String count(int size, int filter) {
             Cluster cluster = new Cluster(size, filter);

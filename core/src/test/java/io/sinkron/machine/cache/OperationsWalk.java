@@ -172,7 +172,7 @@ final class OperationsWalk implements WalkWatcher {
         return done.stream().filter(call -> call.request().key().equals(key)).toList();
     }
 
-    /** What was loaded never stands over something newer, and a claim in force is the only one. */
+    /** A loaded value never replaces a newer one, and only one claim is in force. */
     void judgeLoads() {
         for (Bytes key : walk.keys.subList(3, 6)) {
             List<Done> calls = of(key);

@@ -56,7 +56,7 @@ class OperationsWalkTest {
         compared += operations.compared;
     }
 
-    /** What the counters are at the end: read when every update has ended. */
+    /** The final counters, read when every update has ended. */
     private Map<Bytes, Long> counts(ClusterWalk walk) {
         WalkWatcher watcher = walk.watcher;
         Map<Bytes, Long> counts = new HashMap<>();

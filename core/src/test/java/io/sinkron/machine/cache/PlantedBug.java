@@ -12,7 +12,7 @@ interface PlantedBug {
     /** No bug. */
     PlantedBug NONE = new PlantedBug() {};
 
-    /** What a node takes in instead of a message. */
+    /** An input of a node other than a message. */
     default CacheMessage delivered(World.Turn turn, int from, int to, CacheMessage message) {
         return message;
     }
@@ -30,7 +30,7 @@ interface PlantedBug {
         return Optional.empty();
     }
 
-    /** What main memory does. */
+    /** The behaviour of main memory. */
     default MemoryAnswer execute(MemoryCell memory, MemoryOp op) {
         return memory.apply(op);
     }

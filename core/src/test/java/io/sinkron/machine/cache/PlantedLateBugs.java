@@ -10,7 +10,7 @@ import io.sinkron.machine.cache.Replica.Deliver;
 
 /** The protocol with mistakes of order: what is done too early, or too late, or without a look at the time. */
 final class PlantedLateBugs {
-    /** What no request's number reaches: tells a fill that was acknowledged already. */
+    /** A number above those of all requests. It marks a fill that was acknowledged already. */
     private static final long MARK = 1 << 20;
 
     private PlantedLateBugs() {}

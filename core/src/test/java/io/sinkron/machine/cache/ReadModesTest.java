@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What each way of reading shows, and what it never shows. */
+/** The values that each read mode may and may not return. */
 class ReadModesTest {
     private static final Bytes KEY = Bytes.utf8("k");
     private static final long MILLI = 1_000_000;

@@ -291,7 +291,7 @@ final class Replica {
         return known == null ? Holders.UNKNOWN : (Holders) known;
     }
 
-    /** What the invariants look at. Versions are -1 where there is none; {@code content} is a hash of the value. */
+    /** The state that the invariants check. Versions are -1 where there is none; {@code content} is a hash of the value. */
     record Facts(
             boolean isServing,
             ControllerState state,

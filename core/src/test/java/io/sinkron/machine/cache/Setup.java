@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What may happen in a {@link World} at most. Made by {@link #of} and changed by {@code with…}. Immutable.
+ * The bounds of a {@link World}. Made by {@link #of} and changed by {@code with…}. Immutable.
  *
  * @param nodes how many there are
  * @param stages the views, one after the other
@@ -38,7 +38,7 @@ record Setup(
     /** A time to live that passes only when a node's clock is said to have passed it. */
     static final long TTL_MILLIS = 3_600_000;
 
-    /** What the writes of a search are. */
+    /** The kind of writes in a search. */
     enum Writes {
         /** All put. */
         PUTS,
@@ -138,7 +138,7 @@ record Setup(
         return copy(clients, budgets, lines, filter, Writes.COMPUTES, isExpiring, isMemoryAtomic, bug);
     }
 
-    /** What is written has a time to live, which passes at each node when it likes. */
+    /** Written values have a time to live, which may end at each node at any time. */
     Setup withExpiry() {
         return copy(clients, budgets, lines, filter, kind, true, isMemoryAtomic, bug)
                 .with(World.ELAPSES, nodes);

@@ -102,7 +102,7 @@ final class Symmetry {
         return isAllowed;
     }
 
-    /** Who holds a writer's backups: see {@link Replica.FixedPlacement}. */
+    /** The node that holds a writer's backups: see {@link Replica.FixedPlacement}. */
     private static int holder(int members, int writer) {
         int others = members & ~(1 << writer);
         return others == 0 ? -1 : Integer.numberOfTrailingZeros(others);

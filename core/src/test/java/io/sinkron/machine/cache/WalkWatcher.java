@@ -4,7 +4,7 @@ import io.sinkron.Answer;
 
 /** Makes the clients' requests of a {@link ClusterWalk}, and receives their answers and changes. */
 interface WalkWatcher {
-    /** What a client asks next. */
+    /** A client's next request. */
     CacheRequest next();
 
     /** A call has ended. */

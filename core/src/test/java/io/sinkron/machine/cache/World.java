@@ -44,11 +44,11 @@ final class World {
     static final int MEMORY = 19;
     static final int OTHER_SEEN_EPOCH = 20;
     static final int OTHER_SEEN_COUNT = 21;
-    /** Who sleeps past its lease and hasn't noticed it. */
+    /** The nodes that sleep past their lease and haven't noticed it. */
     static final int ASLEEP = 22;
     /** By whose clock the times to live are over. */
     static final int ELAPSED = 23;
-    /** Whose thread is between the value and the clock, and whether the value that it took was an old one by then. */
+    /** The node whose thread is between reading the value and the clock, and whether the value that it took was an old one by then. */
     static final int READER = 24;
 
     static final int READ_OLD = 25;
@@ -161,7 +161,7 @@ final class World {
         return Arrays.stream(locals).mapToInt(LocalStates::size).sum();
     }
 
-    /** What is known of a node and the first line. */
+    /** The known state of a node and the first line. */
     Facts facts(int[] state, int node) {
         return facts(state, node, 0);
     }
@@ -431,7 +431,7 @@ final class World {
             return next;
         }
 
-        /** What may be lost at an activation is: the newest version is now the newest that is left. */
+        /** An activation may lose versions: the newest remaining one counts as the newest from now on. */
         void forgetLost() {
             for (int line = 0; line < setup.lines(); line++) {
                 long left = stored(fixed, line).version();

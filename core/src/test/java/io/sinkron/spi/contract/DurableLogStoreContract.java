@@ -19,9 +19,9 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** What a {@link LogStore} that survives a restart must do besides. Crashes are the business of the store's own tests. */
+/** The further contract of a {@link LogStore} that survives a restart. Crashes are the business of the store's own tests. */
 public abstract class DurableLogStoreContract extends LogStoreContract {
-    /** What a test does with an open store. */
+    /** A test's use of an open store. */
     private interface Use {
         void with(LogStore store) throws Exception;
     }

@@ -19,7 +19,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * What every {@link LogStore} must do, durable or not. Extend it, or {@link DurableLogStoreContract} for a store that survives a
+ * The contract of every {@link LogStore}, durable or not. Extend it, or {@link DurableLogStoreContract} for a store that survives a
  * restart, and hand in the store under test.
  */
 public abstract class LogStoreContract {

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /**
- * What every {@link io.sinkron.spi.QueueStore} does, as scenarios; extend it with a store and a clock. The rules are written down at
+ * The contract of every {@link io.sinkron.spi.QueueStore}, as scenarios; extend it with a store and a clock. The rules are written down at
  * {@link QueueTable}. This part is about the fence, deliveries, receipts, time and groups; {@link QueueStoreUpkeepContract} about the rest.
  */
 public abstract class QueueStoreContract extends QueueStoreFixture {

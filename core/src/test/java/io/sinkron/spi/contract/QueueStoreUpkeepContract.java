@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * What every {@link io.sinkron.spi.QueueStore} does, second part: what is remembered about requests, dead letters and moves, settings,
+ * The contract of every {@link io.sinkron.spi.QueueStore}, second part: what is remembered about requests, dead letters and moves, settings,
  * counts, and the administrator's operations. See {@link QueueStoreContract}.
  */
 public abstract class QueueStoreUpkeepContract extends QueueStoreFixture {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * What every {@link Transport} must do. Extend it, hand in transports, and tell them where the others are. The contract allows for loss, so a
+ * The contract of every {@link Transport}. Extend it, hand in transports, and tell them where the others are. The contract allows for loss, so a
  * test that needs one arrival sends until it comes; on a connection that works, a transport is expected to lose nothing that fits its bounds.
  */
 public abstract class TransportContract {
@@ -381,11 +381,11 @@ public abstract class TransportContract {
 
     /** A running transport and what has arrived at it. */
     protected static final class Endpoint {
-        /** Whose it is. */
+        /** The node of this transport. */
         public final NodeId self;
         /** The transport under test. */
         public final Transport transport;
-        /** What it delivered and nobody has taken yet. */
+        /** The delivered messages that were not taken yet. */
         public final LinkedBlockingQueue<Arrival> arrivals = new LinkedBlockingQueue<>();
 
         Endpoint(NodeId self, Transport transport) {
@@ -412,6 +412,6 @@ public abstract class TransportContract {
         }
     }
 
-    /** What a receiver was handed. */
+    /** A message as a receiver got it. */
     protected record Arrival(NodeId from, long incarnation, Note note) {}
 }

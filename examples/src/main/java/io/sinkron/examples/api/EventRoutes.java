@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code GET /events}: what happens at this node, or with {@code scope=cluster} at all nodes, as server-sent events. The node is listened to only while somebody reads. Thread-safe.
+ * {@code GET /events}: what happens at this node, or with {@code scope=cluster} at all nodes, as server-sent events. Subscribes to the node only while there are readers. Thread-safe.
  */
 final class EventRoutes {
     private static final Logger LOG = LoggerFactory.getLogger(EventRoutes.class);

@@ -48,7 +48,7 @@ record EventText(String node, long atMillis) {
         return event(MEMBER, w -> more.accept(w.text("what", what)));
     }
 
-    /** The reader was too slow for so many events. */
+    /** Tells a slow reader how many events it has missed. */
     byte[] lost(long count) {
         return member("events-lost", w -> w.integer("lost", count));
     }

@@ -80,7 +80,7 @@ final class Input {
     }
 
     /**
-     * How many items of a page fit into one answer: at least one, and so many that they have about 4 MiB at most.
+     * How many items of a page fit into one answer: at least one, and about 4 MiB at most.
      *
      * @param parts how many parts of about a hundred bytes an item has
      */

@@ -49,7 +49,7 @@ final class ClientOptions {
         return new ApiClient(urls.stream().map(this::checked).toList(), token(), trust());
     }
 
-    /** Whom to trust, if that was said. */
+    /** Returns the trusted certificates, if the options name any. */
     Optional<Path> tlsAuthority() {
         return Optional.ofNullable(tlsAuthority);
     }

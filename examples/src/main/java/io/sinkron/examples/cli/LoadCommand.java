@@ -47,7 +47,7 @@ final class LoadCommand implements Callable<Integer> {
     private static final int NAMES = 10_000;
     private static final int QUEUES = 16;
 
-    /** One of so many requests to the cache is a write. */
+    /** The number of cache requests for each write. */
     private static final int READS_A_WRITE = 10;
 
     private static final int WAIT_MILLIS = 1_000;

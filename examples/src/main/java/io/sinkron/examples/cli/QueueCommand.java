@@ -127,7 +127,7 @@ final class QueueCommand {
                 names = "--max",
                 defaultValue = "1",
                 paramLabel = "N",
-                description = "At most so many. Default: ${DEFAULT-VALUE}")
+                description = "The most messages. Default: ${DEFAULT-VALUE}")
         private int max;
 
         @Option(

@@ -130,7 +130,7 @@ public final class Request {
         return PercentCoding.decode(rawPath).filter(path::equals).isPresent();
     }
 
-    /** The named part of the path, of so many bytes of UTF-8 at most and not empty. */
+    /** The named part of the path, which must not be empty or exceed the given bytes of UTF-8. */
     public String part(String name, int maxBytes) {
         String value = decoded(name, rawParts.get(name));
         int size = value.getBytes(StandardCharsets.UTF_8).length;
@@ -141,7 +141,7 @@ public final class Request {
         return value;
     }
 
-    /** A query part, decoded, of at most so many bytes. */
+    /** Returns a decoded query parameter, which must not exceed the given bytes. */
     public Optional<String> query(String name, int maxBytes) {
         if (!rawQuery.containsKey(name)) {
             return Optional.empty();

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 /**
  * An answer. Immutable.
  *
- * <p>What an answer gives away (a lock, a delivery) is in nobody's hands if the answer never reaches the connection: {@link #orElse} says
+ * <p>A lock or a delivery in an answer reaches no client if the answer never reaches the connection: {@link #orElse} says
  * what is then to be done.
  */
 public final class Response {

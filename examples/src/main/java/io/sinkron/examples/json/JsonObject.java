@@ -44,12 +44,12 @@ public final class JsonObject {
         return members.containsKey(name);
     }
 
-    /** A text of so many bytes of UTF-8 that must be there. */
+    /** Returns a required text whose bytes of UTF-8 are in the given range. */
     public String text(String name, int minBytes, int maxBytes) {
         return checkedText(pathOf(name), required(name), minBytes, maxBytes);
     }
 
-    /** A text of so many bytes of UTF-8 that may be missing. */
+    /** Returns an optional text whose bytes of UTF-8 are in the given range. */
     public Optional<String> optionalText(String name, int minBytes, int maxBytes) {
         return has(name) ? Optional.of(text(name, minBytes, maxBytes)) : Optional.empty();
     }

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What isn't right is refused with the name of the field, and nothing happens. */
+/** Bad input is refused with the name of the field, and nothing happens. */
 @Tag("slow")
 class BadInputTest {
     private static LocalNodes nodes;

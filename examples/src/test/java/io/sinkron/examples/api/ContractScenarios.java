@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /**
- * What the scenarios share. Each runs against one node and against three; there each call goes to another node than the one before,
+ * The base of the scenarios. Each runs against one node and against three; there each call goes to another node than the one before,
  * since any node answers any request.
  */
 abstract class ContractScenarios {

@@ -32,9 +32,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What was granted or popped in the very moment in which its client left is given back. The library's part is played by a fake. */
+/** A lock or message that arrives just as its client leaves is given back. The library's part is played by a fake. */
 class GiveBackTest {
-    /** What the fake was asked to undo. */
+    /** The results that the fake was asked to undo. */
     private final BlockingQueue<Object> undone = new LinkedBlockingQueue<>();
 
     private final BlockingQueue<String> begun = new LinkedBlockingQueue<>();

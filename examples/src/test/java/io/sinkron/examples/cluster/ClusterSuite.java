@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a cluster of three promises to those who use it, whatever it runs on. */
+/** The promises of a cluster of three to its users, on any network and disk. */
 @Timeout(120)
 abstract class ClusterSuite {
     private static final Duration SECOND = Duration.ofSeconds(1);
@@ -57,7 +57,7 @@ abstract class ClusterSuite {
     private Platform platform;
     private TestCluster cluster;
 
-    /** What to run on; the directory is the test's own. */
+    /** Returns the network and disks to run on; the directory is the test's own. */
     protected abstract Platform platform(Path directory);
 
     @BeforeEach

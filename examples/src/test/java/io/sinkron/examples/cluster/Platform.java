@@ -6,7 +6,7 @@ import io.sinkron.spi.Transport;
 import io.sinkron.wal.FileLogOptions;
 import java.io.IOException;
 
-/** What a cluster under test runs on: a network between its nodes, and a disk for each that outlives the node's starts. For one thread at a time. */
+/** The environment of a cluster under test: a network between its nodes, and a disk for each that outlives the node's starts. For one thread at a time. */
 interface Platform {
     /** Small segments, so that a test's few MiB fill several. */
     FileLogOptions LOG = FileLogOptions.ofSegmentBytes(1 << 20);

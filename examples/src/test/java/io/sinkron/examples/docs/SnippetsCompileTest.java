@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SnippetsCompileTest {
     private static final Pattern SNIPPET = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
 
-    /** What the examples take for granted. */
+    /** The declarations that the examples rely on. */
     private static final String AROUND = """
             import io.sinkron.*;
             import io.sinkron.cache.*;

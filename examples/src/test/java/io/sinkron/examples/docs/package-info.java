@@ -1,2 +1,2 @@
-/** What the documentation shows is tried. */
+/** Tests of the documentation's examples. */
 package io.sinkron.examples.docs;

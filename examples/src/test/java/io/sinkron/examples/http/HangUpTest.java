@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a client that hung up is granted: nothing, whenever the answer is ready. */
+/** A client that hung up is granted nothing, whenever the answer is ready. */
 class HangUpTest extends ServerFixture {
     private static final int EVENT_LOOPS = 2;
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a client may not do, to the byte: sizes, malformed HTTP, slowness, numbers. */
+/** The exact limits of a client: sizes, malformed HTTP, slowness, numbers. */
 @Tag("slow")
 class HttpLimitsTest extends ServerFixture {
     @Test
@@ -37,7 +37,7 @@ class HttpLimitsTest extends ServerFixture {
                 }
             });
             sender.start();
-            // What the system's own buffers hold is sent, a few megabytes; then the sender has to stop.
+            // The system's own buffers take a few megabytes; then the sender has to stop.
             eventually(() -> {
                 int before = sent.get();
                 sleep(500);

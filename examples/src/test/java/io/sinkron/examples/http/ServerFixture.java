@@ -30,7 +30,7 @@ abstract class ServerFixture {
     private static final byte[] PAGE = new byte[1 << 20];
     private static final byte[] BIG = new byte[16 << 20];
 
-    /** What waits for its answer; {@code /wait} puts a call here. */
+    /** The calls that wait for their answers; {@code /wait} puts a call here. */
     final BlockingQueue<CompletableFuture<String>> waiting = new LinkedBlockingQueue<>();
 
     final AtomicInteger givenBack = new AtomicInteger();

@@ -107,7 +107,7 @@ final class MovingCluster implements AutoCloseable {
                 .toList();
     }
 
-    /** Who leads, as one node knows. */
+    /** Returns the leader that one node knows. */
     String leader(String askedOf) {
         return running.get(askedOf)
                 .cluster()

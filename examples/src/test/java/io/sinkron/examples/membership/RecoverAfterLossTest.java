@@ -105,7 +105,7 @@ class RecoverAfterLossTest {
         }
     }
 
-    /** What the log of the survivor held, while its node is down. */
+    /** The contents of the survivor's log, while its node is down. */
     private LogInspector.Contents log() throws IOException {
         try (LogInspector.Contents contents = LogInspector.open(FileDisk.open(root.resolve("n1")))) {
             return contents;

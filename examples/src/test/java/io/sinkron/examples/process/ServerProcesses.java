@@ -30,7 +30,7 @@ final class ServerProcesses implements AutoCloseable {
         /** The address of a node. */
         String address(int index);
 
-        /** What a program is started by to run there. */
+        /** The command that starts a program there. */
         List<String> command(int index);
     }
 

@@ -49,7 +49,7 @@ public final class Program implements AutoCloseable {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx256m",
                 "-XX:TieredStopAtLevel=1",
-                // What the runnable jar has in its manifest: newer JVMs warn on stderr without it.
+                // As in the runnable jar's manifest: newer JVMs warn on stderr without it.
                 "--enable-native-access=ALL-UNNAMED",
                 "-XX:+UseSerialGC",
                 "-cp",
@@ -85,12 +85,12 @@ public final class Program implements AutoCloseable {
         throw new AssertionError("the line never came: " + out.all() + err.all());
     }
 
-    /** What it has written to its standard output. */
+    /** Returns its standard output so far. */
     public List<String> out() {
         return out.all();
     }
 
-    /** What it has written to its standard error. */
+    /** Returns its standard error so far. */
     public List<String> err() {
         return err.all();
     }

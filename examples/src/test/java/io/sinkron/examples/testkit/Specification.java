@@ -73,7 +73,7 @@ public final class Specification {
         return true;
     }
 
-    /** What is wrong with an answer; empty if nothing is. */
+    /** Returns the problems of an answer; empty if it has none. */
     public List<String> answerErrors(String operation, int status, String mediaType, JsonNode body) {
         String pointer = pointer(operation) + "/responses/" + status;
         JsonNode response = document.at(pointer);
@@ -93,7 +93,7 @@ public final class Specification {
         return errors(pointer + "/content/" + escaped(mediaType) + "/schema", body);
     }
 
-    /** What is wrong with a request's body; empty if nothing is. */
+    /** Returns the problems of a request's body; empty if it has none. */
     public List<String> requestErrors(String operation, JsonNode body) {
         String pointer = pointer(operation) + "/requestBody";
         JsonNode request = document.at(pointer);
@@ -103,7 +103,7 @@ public final class Specification {
         return errors(pointer + "/content/application~1json/schema", body);
     }
 
-    /** What is wrong with a value of a named schema; empty if nothing is. */
+    /** Returns the problems of a value of a named schema; empty if it has none. */
     public List<String> schemaErrors(String name, JsonNode value) {
         return errors("/components/schemas/" + name, value);
     }

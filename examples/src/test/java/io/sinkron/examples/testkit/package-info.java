@@ -1,4 +1,4 @@
 /**
- * What several tests share: nodes on loopback, a client that checks every answer against the specification, raw sockets, server processes.
+ * Shared parts of the tests: nodes on loopback, a client that checks every answer against the specification, raw sockets, server processes.
  */
 package io.sinkron.examples.testkit;

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  * }</pre>
  *
  * <p>Or write each call down yourself: {@link #invoke} when it begins, then {@link #ok} with its answer, {@link #fail}
- * if it surely had no effect, or {@link #info} if nobody knows. A call without an end counts as unknown, too. The order
+ * if it surely had no effect, or {@link #info} if its outcome is unknown. A call without an end counts as unknown, too. The order
  * of these method calls is the order in time that the check respects. Thread-safe: use it in a simulation or between
  * real threads.
  *

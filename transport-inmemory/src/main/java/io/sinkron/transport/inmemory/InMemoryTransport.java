@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One node's end of an {@link InMemoryNetwork}. A daemon thread of its own hands over what arrives, lane by lane in the order of its arrival, so that a
- * slow receiver delays nobody else. At most {@link #CAPACITY} messages wait in each lane on each side of it; what is more is dropped and counted.
+ * slow receiver delays no other. At most {@link #CAPACITY} messages wait in each lane on each side of it; further ones are dropped and counted.
  *
  * <p>Nodes that name the cluster's id are heard and spoken to, members or not. Others, which don't know it yet, are heard until {@link #peers} names members; from
  * then on only if they are members, or were until five seconds ago.

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Whom a transport talks to: everybody until it is told the members; from then on the members, and for a grace those that have ceased to be one, so that they can
+ * The peers of a transport: all nodes until it is told the members; then the members, and former members for a grace period, so that they can
  * learn of it. Immutable.
  *
  * @param ids the members; empty until they are told

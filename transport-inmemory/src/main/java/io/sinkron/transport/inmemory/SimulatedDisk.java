@@ -18,7 +18,7 @@ import java.util.random.RandomGenerator;
  * keeps or drops each unforced change of a name; then the disk can be used by the restarted node. Handles from before a crash are dead.
  *
  * <p>Faults are switched on by the test, of three kinds. Those that the caller is told: errors of the next read, write, force or change of a
- * name, a full disk, power that goes off. Those that nobody is told, while it runs: a write that is lost or lands elsewhere, and is
+ * name, a full disk, power that goes off. Silent ones, while it runs: a write that is lost or lands elsewhere, and is
  * reported as done. And those at rest: flipped bits, zeroed or stale sectors, lost files. Deterministic: the outcome of a crash is a
  * function of the operations and the generator. Not thread-safe.
  */
@@ -239,7 +239,7 @@ public final class SimulatedDisk implements Disk {
     }
 
     /**
-     * The next write of a file reaches the disk elsewhere in that file, so many sectors of 512 bytes further on (or back, if negative); where
+     * The next write of a file reaches the disk elsewhere in that file, the given number of 512-byte sectors further on (or back, if negative); where
      * there is no file, nothing of it does. Reported, cached and forced as if all were well: seen after a crash.
      *
      * @param sectors how far from its place the write lands, in sectors of 512 bytes; may be negative

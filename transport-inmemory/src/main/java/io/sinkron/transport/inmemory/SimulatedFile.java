@@ -25,7 +25,7 @@ final class SimulatedFile {
     /** How many sectors are remembered as they were before a force last changed them. */
     static final int SECTORS_REMEMBERED = 128;
 
-    /** Where a write reaches the disk: so many sectors from where it belongs, or nowhere. */
+    /** Where a write reaches the disk: some sectors from its place, or nowhere. */
     record Landing(int sectors, boolean isLost) {
         static final Landing RIGHT = new Landing(0, false);
         static final Landing NOWHERE = new Landing(0, true);
@@ -55,7 +55,7 @@ final class SimulatedFile {
         cached.write(offset, bytes, 0, bytes.length);
     }
 
-    /** What of it falls into the file arrives there, the rest nowhere. */
+    /** The part of the write that falls into the file arrives; the rest is lost. */
     private void astray(int offset, byte[] bytes) {
         int from = Math.max(0, -offset);
         int to = Math.min(bytes.length, durableSize - offset);

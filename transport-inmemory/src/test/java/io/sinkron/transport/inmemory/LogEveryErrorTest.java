@@ -37,7 +37,7 @@ class LogEveryErrorTest {
         for (boolean isFailed = true; isFailed; failures++) {
             SimulatedDisk disk = new SimulatedDisk("error-" + seed + "-" + failures);
             disk.failAfter(failures);
-            // What fails to delete an unused snapshot fails nothing else.
+            // A failure to delete an unused snapshot fails nothing else.
             isFailed = runsIntoAnError(disk, seed) || disk.operations() > failures;
         }
         assertTrue(failures > 50, "the run had only " + failures + " operations");

@@ -137,7 +137,7 @@ final class LogModel {
         possible = both;
     }
 
-    /** What was recovered must be one of the possible states, in a new incarnation; from now on it's the only one. */
+    /** The recovered state must be one of the possible states, in a new incarnation; from now on it's the only one. */
     void recovered(LogStore.Recovered recovered) {
         assertTrue(
                 recovered.incarnation() > lastIncarnation,

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/** What a node does to its log, drawn from a generator, done to a store and to the model in step. */
+/** A node's operations on its log, drawn from a generator and applied to a store and to the model in step. */
 final class LogScript {
     /** Small, so that a script of some dozen steps rolls several times. */
     static final FileLogOptions OPTIONS = FileLogOptions.ofSegmentBytes(4096);

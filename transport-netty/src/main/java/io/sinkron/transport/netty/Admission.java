@@ -21,7 +21,7 @@ import java.util.function.Predicate;
  * name that is known here, and is replaced by a node of that name that knows the id. If this node itself doesn't know the id yet, {@link ClusterIdentity} decides which nodes it accepts.
  */
 final class Admission {
-    /** A node of which so many signs of life are missing is taken for dead: a later start of it is admitted. */
+    /** The missing signs of life after which a node counts as dead, so that a later start of it is admitted. */
     private static final int SIGNS_OF_LIFE = 3;
 
     /**

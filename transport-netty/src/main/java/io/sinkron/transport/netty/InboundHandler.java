@@ -22,7 +22,7 @@ import java.util.function.BiConsumer;
  * signs of life goes back by it. One a connection; all on its event loop.
  */
 final class InboundHandler extends SimpleChannelInboundHandler<Frame> {
-    /** A peer asks for signs of life all the time, so one that is silent for so many of its own idle timeouts is gone. */
+    /** The idle timeouts after which a silent peer counts as gone. A live peer pings all the time. */
     private static final int IDLE_TIMEOUTS = 2;
 
     /** How often a peer is checked again that connected before this node knew its cluster. */

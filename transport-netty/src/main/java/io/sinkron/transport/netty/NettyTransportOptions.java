@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param maxFrameBytes the largest frame taken or sent, 64 KiB to 1 GiB, the same on every node; default 16 MiB
  * @param outboundBytes how much may wait for a peer in each lane before messages to it are dropped, at least a frame; default
  *     {@link OutboundBytes#DEFAULT}
- * @param writeLowBytes at most so many bytes are in a socket's buffer when it is filled up again; default 256 KiB
+ * @param writeLowBytes a full socket buffer is filled again once it has fallen to this size; default 256 KiB
  * @param writeHighBytes with more bytes than this in a socket's buffer the rest waits outside; default 1 MiB
  * @param handshakeTimeoutMillis how long a connection may take to be admitted, TCP and TLS included; default 3 s
  * @param maxHalfOpen how many incoming connections may be in their handshake at a time, others are closed; default 64. One address gets at most half of them
@@ -62,7 +62,7 @@ public record NettyTransportOptions(
      * @param maxFrameBytes the largest frame taken or sent, 64 KiB to 1 GiB, the same on every node
      * @param outboundBytes how much may wait for a peer in each lane before messages to it are dropped, at
      *     least a frame
-     * @param writeLowBytes at most so many bytes are in a socket's buffer when it is filled up again
+     * @param writeLowBytes a full socket buffer is filled again once it has fallen to this size
      * @param writeHighBytes with more bytes than this in a socket's buffer the rest waits outside
      * @param handshakeTimeoutMillis how long a connection may take to be admitted, TCP and TLS included
      * @param maxHalfOpen how many incoming connections may be in their handshake at a time, others are closed

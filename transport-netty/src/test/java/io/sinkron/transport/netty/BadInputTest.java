@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * What comes in over a raw socket at node n1. Whatever it is, it harms its own connection only: after each test the connections between n1
+ * Bad input over a raw socket at node n1 harms its own connection only: after each test the connections between n1
  * and n2 are still the ones that they were.
  */
 @Tag("slow")

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What is urgent doesn't wait for what is large; over real sockets. */
+/** Urgent messages don't wait for large ones; over real sockets. */
 @Tag("slow")
 @Timeout(60)
 class LaneTest {
@@ -130,7 +130,7 @@ class LaneTest {
     }
 
     /**
-     * Who relies on the transport to tell what it did not send must be able to: each message is sent or counted as dropped, whatever the
+     * The counters are exact: each message is sent or counted as dropped, whatever the
      * peer does, and whatever is full.
      */
     @Test

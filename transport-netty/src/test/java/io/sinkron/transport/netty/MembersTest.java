@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Who is spoken to and heard once the group has told its members. */
+/** The peers of a transport once the group has told its members. */
 @Tag("slow")
 class MembersTest {
     private static final NodeId N1 = NodeId.of("n1");

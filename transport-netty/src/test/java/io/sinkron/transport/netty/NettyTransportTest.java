@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What this transport promises beyond the contract. */
+/** The promises of this transport beyond the contract. */
 @Tag("slow")
 class NettyTransportTest {
     private static final int MIB = 1 << 20;

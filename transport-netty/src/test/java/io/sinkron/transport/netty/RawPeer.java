@@ -96,7 +96,7 @@ final class RawPeer implements AutoCloseable {
     boolean isClosed() throws IOException {
         try {
             while (in.read() >= 0) {
-                // What was sent before is of no interest.
+                // Earlier messages don't matter.
             }
             return true;
         } catch (SocketTimeoutException e) {

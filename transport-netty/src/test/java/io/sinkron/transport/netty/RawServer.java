@@ -110,7 +110,7 @@ final class RawServer implements AutoCloseable {
         boolean isClosed() throws IOException {
             try {
                 while (in.read() >= 0) {
-                    // What was said before is of no interest.
+                    // Earlier output doesn't matter.
                 }
                 return true;
             } catch (SocketTimeoutException e) {

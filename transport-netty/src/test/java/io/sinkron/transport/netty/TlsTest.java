@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who gets in with which certificate. */
+/** The certificates that admit a node. */
 @Tag("slow")
 class TlsTest {
     @TempDir

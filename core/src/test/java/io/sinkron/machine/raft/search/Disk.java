@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a disk holds. Immutable.
+ * The contents of a disk. Immutable.
  *
  * @param incarnation how often its node has started
  */
 record Disk(long incarnation, HardState hardState, List<LogEntry> entries) {
-    /** What it holds after one more write. */
+    /** Returns the contents after one more write. */
     Disk after(Write write) {
         List<LogEntry> next = new ArrayList<>(entries);
         long truncateFrom = write.batch().truncateFrom();

@@ -4,7 +4,7 @@ import io.sinkron.NodeId;
 import io.sinkron.cluster.MembershipChange;
 import io.sinkron.machine.raft.RaftMessage;
 
-/** What can happen to one node. Immutable; equal events do equal things to equal nodes. */
+/** An event at one node. Immutable; equal events do equal things to equal nodes. */
 sealed interface Event {
     /** A message arrives. */
     record Deliver(NodeId from, RaftMessage message) implements Event {}

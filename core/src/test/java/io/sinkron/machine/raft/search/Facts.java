@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What is to be known of a local state without its machine.
+ * The facts about a local state that are needed without its machine.
  *
  * @param log the log in memory
  * @param thresholds of a leader, by peer: the rounds that answers are compared with

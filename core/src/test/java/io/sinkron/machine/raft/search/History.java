@@ -6,7 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What nodes forget and the invariants mustn't, each a number. */
+/** The facts that nodes forget and the invariants need, each as a number. */
 final class History {
     private final Symmetry symmetry;
     private final Map<Record, Integer> numbers = new HashMap<>();
@@ -14,7 +14,7 @@ final class History {
     private final List<Lanes> lanes = new ArrayList<>();
 
     /**
-     * What happened so far.
+     * The history so far.
      *
      * @param leaders who led each term, -1 for nobody, from term 0 on
      * @param committed the entries that were committed

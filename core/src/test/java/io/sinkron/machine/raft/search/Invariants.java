@@ -6,7 +6,7 @@ import io.sinkron.spi.LogEntry;
 import java.util.Arrays;
 import java.util.List;
 
-/** What holds between nodes. {@link Machine} checks what one node can break alone. */
+/** The invariants between nodes. {@link Machine} checks what one node can break alone. */
 final class Invariants {
     private Invariants() {}
 

@@ -64,7 +64,7 @@ final class LocalStates {
         return number(new Machine(id, founding, disk), new Origin(id, founding, -1, null, disk));
     }
 
-    /** What an event does to a state; {@code code} stands for the event. */
+    /** The effect of an event on a state; {@code code} stands for the event. */
     Step step(int state, int code, Event event) {
         long key = (long) state << 32 | code;
         Step known = steps.get(key);

@@ -15,7 +15,7 @@ final class Search {
     private long steps;
     private int depth;
 
-    /** What came of a search; {@code violation} is empty if there is none. */
+    /** The result of a search; {@code violation} is empty if there is none. */
     record Result(
             int states,
             long steps,

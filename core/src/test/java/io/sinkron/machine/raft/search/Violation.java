@@ -1,6 +1,6 @@
 package io.sinkron.machine.raft.search;
 
-/** What breaks an invariant. */
+/** A violation of an invariant. */
 final class Violation extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a node that is cut off says. */
+/** The answers of a node that is cut off. */
 @Tag("slow")
 @Timeout(40)
 class CutOffTest {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What clients of all nodes do at the same time can be thought to have happened one after the other, emptying the cache included. */
+/** Concurrent calls at all nodes are linearizable, including those that empty the cache. */
 @Timeout(30)
 @ExtendWith(SharedNodes.class)
 class HistoryTest {

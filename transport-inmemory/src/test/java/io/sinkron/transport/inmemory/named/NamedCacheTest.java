@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What a named cache does without loader, writer or listeners. */
+/** The behaviour of a named cache without loader, writer or listeners. */
 @Timeout(30)
 @ExtendWith(SharedNodes.class)
 class NamedCacheTest {

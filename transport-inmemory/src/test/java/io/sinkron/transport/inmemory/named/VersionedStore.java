@@ -23,7 +23,7 @@ final class VersionedStore implements CacheLoader<String, Long>, CacheWriter<Str
     /** @param value null after a removal */
     private record Row(Long value, long version) {}
 
-    /** What somebody else has put there, around the cache. */
+    /** A value that was stored past the cache. */
     void seed(String key, long value) {
         rows.put(key, new Row(value, 0));
     }

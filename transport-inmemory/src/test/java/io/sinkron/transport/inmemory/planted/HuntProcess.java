@@ -23,13 +23,13 @@ final class HuntProcess {
     }
 
     /**
-     * What a process has said.
+     * The output of a process.
      *
      * @param lines those with {@link Hunt#MARK}, without it
      * @param isInTime whether it came to its end, or was ended because it had found something
      */
     record Outcome(List<String> lines, boolean isInTime) {
-        /** What follows on the first line that begins so, or an empty text. */
+        /** Returns the rest of the first line with this prefix, or an empty text. */
         String after(String beginning) {
             return lines.stream()
                     .filter(line -> line.startsWith(beginning))

@@ -125,7 +125,7 @@ class PlantedSuiteTest {
         return row;
     }
 
-    /** What the tests of core are, the fastest for the bug first; those of the log on a disk in memory are here. */
+    /** The tests of core, the fastest for the bug first; those of the log on a disk in memory are here. */
     private static final List<String> TESTS = List.of(
             "package:io.sinkron.machine.raft",
             "package:io.sinkron.wal",

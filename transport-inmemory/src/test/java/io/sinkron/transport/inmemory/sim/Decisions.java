@@ -7,7 +7,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What a run does of all that its seed would have drawn: the list of its faults, and what is left out. A shorter list that still fails says what
+ * The part of a seed's choices that a run uses: the list of its faults, and what is left out. A shorter list that still fails says what
  * the failure needs. Immutable. Written as {@code nodes=3/without=links+cache/clients=2/faults=crash.2.12345.500.77}: nothing in it needs
  * quoting in a shell.
  *

@@ -180,7 +180,7 @@ class ServicesInSimulationTest {
 
         @Override
         public void check() {
-            // What is to be checked is checked by the test.
+            // The test does the checks.
         }
     }
 }

@@ -24,7 +24,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What a failure needs is what is left of its faults. */
+/** Shrinking leaves only the faults that a failure needs. */
 @Tag("slow")
 class ShrinkerTest {
     private static final long SECOND = 1_000_000_000;

@@ -33,7 +33,7 @@ class SimulationTest {
     private static final Duration DURATION = Duration.ofSeconds(60);
     private static final int SHRINK_RUNS = Integer.getInteger("sinkron.shrink.runs", 150);
 
-    /** What a run of many seeds must have reached, or it has proved nothing about it. */
+    /** The situations that a run of many seeds must reach, or it proves nothing about them. */
     private static final List<String> SITUATIONS = List.of(
             "leader elected",
             "leader changed",
@@ -124,7 +124,7 @@ class SimulationTest {
             "client tried again",
             "healed");
 
-    /** What a long run must have reached as well. */
+    /** The situations that a long run must reach as well. */
     private static final List<String> RARE_SITUATIONS = List.of(
             "two leaders of different terms",
             "leader deposed by a higher term",

@@ -29,7 +29,7 @@ class SnapshotSimulationTest {
     private static final int PIECE_BYTES = 256;
     private static final int SEEDS = Integer.getInteger("sinkron.snapshot.seeds", 12);
 
-    /** What must have been reached. */
+    /** The situations that must be reached. */
     private static final List<String> SITUATIONS = List.of(
             "snapshot saved",
             "snapshot installed",

@@ -209,7 +209,7 @@ final class Swarm {
                 random.nextBoolean() ? base.snapshotAfterBytes() : random.nextLong(4_000, 100_000),
                 base.maxLogBytes(),
                 stateBudget(self));
-        // What a node was told of the settings that all share: those of the founding count.
+        // A node's own values of the shared settings: those of the founding count.
         SeededRandom settings = random.split("settings of " + self);
         SortedMap<NodeId, String> founding = new TreeMap<>();
         founders.forEach(founder -> founding.put(founder, ""));

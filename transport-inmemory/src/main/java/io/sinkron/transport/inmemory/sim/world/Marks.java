@@ -20,7 +20,7 @@ public final class Marks {
         add(situation, 1);
     }
 
-    /** A situation is reached so many times. */
+    /** Counts how often a situation was reached. */
     public void add(String situation, long times) {
         counts.computeIfAbsent(situation, key -> new long[1])[0] += times;
     }

@@ -26,7 +26,7 @@ public final class NodeDisk {
         storage.stall(nanos);
     }
 
-    /** Others leave so many bytes of it for a while. */
+    /** Fills the disk for a while, except for the given bytes. */
     public void fill(long leftBytes, long nanos) {
         storage.fill(leftBytes, nanos);
     }
@@ -38,7 +38,7 @@ public final class NodeDisk {
 
     /**
      * Changes durable bytes while the node is down with its machine, so that its log must refuse to open until {@link #repair} or {@link #wipe}.
-     * What would be harmless isn't done.
+     * Harmless damage is left out.
      *
      * @return whether its log will refuse to open
      */

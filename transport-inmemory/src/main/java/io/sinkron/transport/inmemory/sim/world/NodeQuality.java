@@ -3,7 +3,7 @@ package io.sinkron.transport.inmemory.sim.world;
 /**
  * How a process behaves.
  *
- * @param maxRatePpm its clock is at most so many millionths fast or slow; drawn at each start
+ * @param maxRatePpm the most that its clock is fast or slow, in millionths; drawn at each start
  * @param maxTurnDelayNanos how long a turn of its loop begins at most after the first input; what comes meanwhile is in the same turn
  * @param maxTimerDelayNanos how late its timers fire at most
  * @param crashInTurnProbability for each turn: that the process dies between two effects

@@ -27,7 +27,7 @@ public final class Recorder {
     }
 
     /**
-     * Takes an event into the hash: when, where, and what kind. What it is about is added to {@link #hash} by the caller.
+     * Takes an event into the hash: when, where, and what kind. The caller adds the details to {@link #hash}.
      *
      * @param where a hash of the node's name
      */
@@ -47,7 +47,7 @@ public final class Recorder {
         return marks;
     }
 
-    /** Writes a line, if somebody reads them. */
+    /** Writes a line if tracing is on. */
     public void trace(String where, Supplier<String> what) {
         if (trace != NOWHERE) {
             long micros = scheduler.nowNanos() / 1_000;

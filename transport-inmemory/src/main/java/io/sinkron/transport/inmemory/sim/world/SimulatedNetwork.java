@@ -50,7 +50,7 @@ public final class SimulatedNetwork {
             byte[] encoded,
             long contentHash) {}
 
-    /** What a node has told its transport; no members if it has told nothing yet, and talks to the nodes that it was configured with: all. */
+    /** The members that a node has told its transport; no members if it has told nothing yet, and talks to the nodes that it was configured with: all. */
     private record Told(long clusterId, Set<NodeId> members) {
         static final Told NOTHING = new Told(0, Set.of());
 

@@ -521,7 +521,7 @@ public final class SimulatedNode {
         return node != null && isStopping;
     }
 
-    /** The process stands still for a while: no turn, no timer; the network and the disk go on. What comes over the network waits in the sockets. */
+    /** The process stands still for a while: no turn, no timer; the network and the disk go on. Arriving messages wait in the sockets. */
     public void pause(long nanos) {
         pause(nanos, Stopped.PROCESS);
     }

@@ -35,7 +35,7 @@ final class SimulatedStorage {
         /** This write and all before it are durable. */
         void durable(long sequence);
 
-        /** The disk has room for a replicated state of so many bytes. */
+        /** Reports the size of the replicated state that the disk has room for. */
         void holds(long stateBytes);
 
         /** The log store has failed: the node must stop. */
@@ -92,7 +92,7 @@ final class SimulatedStorage {
         stalledUntilNanos = Math.max(stalledUntilNanos, scheduler.nowNanos() + nanos);
     }
 
-    /** Others leave so many bytes of the disk for a while. */
+    /** Fills the disk for a while, except for the given bytes. */
     void fill(long leftBytes, long nanos) {
         limitSpace(disk.usedBytes() + leftBytes);
         long limit = spaceBytes;
@@ -216,7 +216,7 @@ final class SimulatedStorage {
         return recovered;
     }
 
-    /** The number that this start has from now on, above that one; none if the disk doesn't take it. */
+    /** Returns a new number for this start, above the given one; none if the disk can't store it. */
     OptionalLong outnumber(long latest) {
         try {
             highestIncarnation = store.outnumber(latest);

@@ -241,7 +241,7 @@ public final class SimulatedStore {
     }
 
     /**
-     * Another server becomes the primary. What {@link StoreQuality#lostNanos} says of the last writes is missing there.
+     * Another server becomes the primary. It lacks the writes of the last {@link StoreQuality#lostNanos}.
      *
      * @param mute whether the old one never answers again; otherwise it refuses every call
      * @param nameNanos after how long new connections find the new one

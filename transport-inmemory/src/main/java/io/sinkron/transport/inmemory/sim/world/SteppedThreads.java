@@ -30,7 +30,7 @@ public final class SteppedThreads implements AutoCloseable {
     private static final long MOST_BLOCKED_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long MOST_RUNNING_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final long END_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-    /** After so many waits past the end of the run, a thread that catches everything is left alone. */
+    /** The waits after the end of a run until a thread that catches everything is abandoned. */
     private static final int MOST_WAITS_AFTER_END = 100;
 
     private final Scheduler scheduler;

@@ -46,7 +46,7 @@ public final class CacheMix implements Workload {
     private boolean isDraining;
 
     /**
-     * What clients do.
+     * The behaviour of clients.
      *
      * @param name for people
      * @param clients how many there are

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What all producers and consumers know about all messages; each body is sent once. Q1 an acknowledged message is not lost. Q2 it arrives as it
+ * The shared record of all producers and consumers about all messages; each body is sent once. Q1 an acknowledged message is not lost. Q2 it arrives as it
  * was sent. Q3 nothing arrives that was not sent. Q4 after a confirmed ack no delivery begins. Q5 two deliveries overlap only if the first
  * was given back or its time, on the store's clock, is over. Q7 deliveries are counted, each number once. Q9 a repeated request stores
  * once.

@@ -384,7 +384,7 @@ public final class ServicesWorkload implements ApplicationWorkload {
 
     @Override
     public void check() {
-        // What is expected in the end makes isDone() true; the rest is checked at once.
+        // The expected final state makes isDone() true; the rest is checked at once.
     }
 
     @Override
