@@ -66,7 +66,8 @@
             <configuration>
               <includes>
                 <include>io/sinkron/spi/contract/**</include>
-                <!-- For our own modules' tests: what no user would set, and damaged input. -->
+                <!-- For our own modules' tests: what no user would set, ports, and damaged input. -->
+                <include>io/sinkron/FreePorts.class</include>
                 <include>io/sinkron/NodeTuning*.class</include>
                 <include>io/sinkron/formats/Fuzzer*.class</include>
                 <include>io/sinkron/formats/JazzerTarget.class</include>

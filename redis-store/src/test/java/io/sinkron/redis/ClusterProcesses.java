@@ -1,6 +1,7 @@
 package io.sinkron.redis;
 
 import io.lettuce.core.cluster.SlotHash;
+import io.sinkron.FreePorts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,7 +23,7 @@ final class ClusterProcesses implements AutoCloseable {
         Assumptions.assumeFalse(binary.isEmpty(), "a Redis Cluster needs redis-server 7 on the path");
         String[] buses = new String[NODES];
         for (int i = 0; i < NODES; i++) {
-            buses[i] = Integer.toString(RedisProcess.freePort());
+            buses[i] = Integer.toString(FreePorts.next());
             nodes.add(RedisProcess.startBinary(
                     binary, "cluster-enabled", "yes", "cluster-port", buses[i], "cluster-node-timeout", "2000"));
             ids.add(nodes.get(i).command("CLUSTER", "MYID").split("\r\n")[1]);

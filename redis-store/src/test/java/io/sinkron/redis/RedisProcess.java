@@ -1,11 +1,11 @@
 package io.sinkron.redis;
 
+import io.sinkron.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -60,7 +60,7 @@ final class RedisProcess implements AutoCloseable {
         try {
             RedisProcess redis = new RedisProcess(binary, environment, List.of(settings));
             for (int i = 0; i < PORTS_TO_TRY; i++) {
-                redis.port = freePort();
+                redis.port = FreePorts.next();
                 if (redis.launch()) {
                     return redis;
                 }
@@ -290,12 +290,6 @@ final class RedisProcess implements AutoCloseable {
             return command("PING").startsWith("+PONG");
         } catch (UncheckedIOException e) {
             return false;
-        }
-    }
-
-    static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
         }
     }
 

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.lettuce.core.resource.Transports;
+import io.sinkron.FreePorts;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.StoreException;
@@ -79,7 +80,7 @@ class TopologiesTest {
                 "2",
                 "-subj",
                 "/CN=127.0.0.1");
-        String port = Integer.toString(RedisProcess.freePort());
+        String port = Integer.toString(FreePorts.next());
         try (RedisProcess redis = RedisProcess.startBinary(
                 binary,
                 "tls-port",
@@ -118,7 +119,7 @@ class TopologiesTest {
         try (RedisProcess first = RedisProcess.startBinary(binary);
                 RedisProcess second = RedisProcess.startBinary(binary, "replicaof", "127.0.0.1 " + first.port())) {
             second.awaitPrimary();
-            String port = Integer.toString(RedisProcess.freePort());
+            String port = Integer.toString(FreePorts.next());
             Path file = directory.resolve("sentinel.conf");
             Files.writeString(
                     file,

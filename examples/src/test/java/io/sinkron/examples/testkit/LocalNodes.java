@@ -1,5 +1,6 @@
 package io.sinkron.examples.testkit;
 
+import io.sinkron.FreePorts;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.examples.api.Api;
@@ -8,9 +9,7 @@ import io.sinkron.examples.http.HttpServer;
 import io.sinkron.transport.netty.NettyTransport;
 import io.sinkron.transport.netty.NettyTransportOptions;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -95,17 +94,11 @@ public final class LocalNodes implements AutoCloseable {
         return start(NodeId.of(id), peers, specification);
     }
 
-    /** Ports that were free a moment ago, all different. */
+    /** Returns different ports for servers that start later. */
     public static List<Integer> freePorts(int count) throws IOException {
-        List<ServerSocket> held = new ArrayList<>();
         List<Integer> ports = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
-            held.add(socket);
-            ports.add(socket.getLocalPort());
-        }
-        for (ServerSocket socket : held) {
-            socket.close();
+            ports.add(FreePorts.next());
         }
         return ports;
     }
