@@ -227,11 +227,12 @@ public final class Report {
             results.add(result);
             out.printf(
                     Locale.ROOT,
-                    "  %-45s %4d in flight %,12.0f a second, p99 %,.0f µs%n",
+                    "  %-45s %4d in flight %,12.0f a second, p99 %,.0f µs, compiling %,.0f ms%n",
                     result.entry().name(),
                     inFlight,
                     result.perSecond().median(),
-                    result.median(Window::p99));
+                    result.median(Window::p99),
+                    result.median(Window::compilingMillis));
         }
         return results;
     }

@@ -5,6 +5,7 @@ import java.io.BufferedReader;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -24,6 +25,7 @@ public final class Servers implements AutoCloseable {
     private static final int NODES = 3;
     private static final int TIMEOUT_MILLIS = 60_000;
     private static final long RETRY_MILLIS = 100;
+    private static final long MAX_IDLE_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     private final List<Process> processes = new ArrayList<>();
 
@@ -150,11 +152,33 @@ public final class Servers implements AutoCloseable {
     private abstract static class Client implements Contender {
         private final Servers servers = new Servers();
         private final Queue<Connection> idle = new ConcurrentLinkedQueue<>();
+        private long preparedNanos = System.nanoTime();
 
         Client() throws IOException, InterruptedException {
+            connect();
+        }
+
+        private void connect() throws IOException {
+            while (!idle.isEmpty()) {
+                idle.remove().close();
+            }
             for (int i = 0; i < Sinkrons.CALLERS; i++) {
                 idle.add(new Connection(servers.ports.get(i % NODES)));
             }
+        }
+
+        /** The servers close idle connections, for example while another contender warms up. */
+        @Override
+        public boolean prepare(long first) {
+            if (System.nanoTime() - preparedNanos > MAX_IDLE_NANOS) {
+                try {
+                    connect();
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+            preparedNanos = System.nanoTime();
+            return false;
         }
 
         /** The connections take turns, and so do the servers. */
