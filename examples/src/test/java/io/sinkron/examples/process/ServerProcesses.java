@@ -56,12 +56,17 @@ final class ServerProcesses implements AutoCloseable {
         this.directory = directory;
         this.hosts = hosts;
         this.ports = LocalNodes.freePorts(2 * COUNT);
-        for (int i = 0; i < COUNT; i++) {
-            programs.add(start(i));
-            callers.add(new ApiCaller(specification, "http://" + hosts.address(i) + ":" + ports.get(COUNT + i)));
-        }
-        for (int i = 0; i < COUNT; i++) {
-            awaitReady(i);
+        try {
+            for (int i = 0; i < COUNT; i++) {
+                programs.add(start(i));
+                callers.add(new ApiCaller(specification, "http://" + hosts.address(i) + ":" + ports.get(COUNT + i)));
+            }
+            for (int i = 0; i < COUNT; i++) {
+                awaitReady(i);
+            }
+        } catch (IOException | InterruptedException | RuntimeException | AssertionError failed) {
+            close(); // or the servers outlive the tests
+            throw failed;
         }
     }
 
