@@ -64,7 +64,7 @@ public sealed interface QueueAnswer extends Answer {
      *
      * @param deliveries the messages; none if nothing is ready
      * @param nextDueMillis in how many milliseconds something becomes due (a delay, a delivery's end, an
-     *     expiry), -1 for nothing
+     *     expiry), -1 for nothing. It may be too early: a store may still count a delivery that was acknowledged
      * @param movesPending whether {@link QueueOp.TakeMoves} would show any
      */
     record Received(List<Delivery> deliveries, long nextDueMillis, boolean movesPending) implements QueueAnswer {

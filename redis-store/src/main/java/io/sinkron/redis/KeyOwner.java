@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 final class KeyOwner {
     /** The format of the keys and of what is in them, see {@code docs/internals/formats.md}. */
-    private static final int FORMAT = 2;
+    private static final int FORMAT = 3;
 
     private static final Logger LOG = LoggerFactory.getLogger(KeyOwner.class);
 

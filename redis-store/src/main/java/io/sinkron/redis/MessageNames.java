@@ -1,8 +1,7 @@
 package io.sinkron.redis;
 
+import io.sinkron.Bytes;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
@@ -28,68 +27,92 @@ final class MessageNames {
     }
 
     /** The text of an id. */
-    static String id(String key, byte[] tag) {
+    static String id(long sequence, byte[] tag) {
         return Long.toString(ByteBuffer.wrap(tag).getLong(), RADIX)
                 + "-"
-                + Long.toString(Long.parseLong(key, 16), RADIX)
+                + Long.toString(sequence, RADIX)
                 + "-"
                 + HEX.formatHex(tag, 8, tag.length);
     }
 
+    /** What follows the id in the receipts of a receive with this nonce. */
+    static String receiptSuffix(Bytes nonce) {
+        return "." + HEX.formatHex(nonce.array());
+    }
+
     /** Key and tag of an id; null if it is none. */
     static byte[] parseId(String id) {
-        String[] parts = id.split("-", -1);
-        if (parts.length != 3) {
-            return null;
-        }
-        long epoch = number(parts[0], Long.MAX_VALUE);
-        long sequence = number(parts[1], MAX_SEQUENCE);
-        byte[] nonce = hex(parts[2]);
-        if (epoch < 0 || sequence < 0 || nonce == null || 8 + nonce.length > MAX_TAG_BYTES) {
-            return null;
-        }
-        byte[] parsed = Arrays.copyOf(key(sequence), KEY_DIGITS + 8 + nonce.length);
-        ByteBuffer.wrap(parsed, KEY_DIGITS, 8 + nonce.length).putLong(epoch).put(nonce);
-        return parsed;
+        return parse(id, id.length());
     }
 
     /** Key and claim of a receipt; null if it is none. */
     static byte[] parseReceipt(String receipt) {
         int dot = receipt.indexOf('.');
-        byte[] id = dot < 0 ? null : parseId(receipt.substring(0, dot));
-        byte[] nonce = id == null ? null : hex(receipt.substring(dot + 1));
-        if (nonce == null || nonce.length == 0) {
+        return dot < 0 || dot == receipt.length() - 1 ? null : parse(receipt, dot);
+    }
+
+    /** @param idEnd the end of the text for an id; the dot's position for a receipt */
+    private static byte[] parse(String text, int idEnd) {
+        int first = text.indexOf('-');
+        int second = text.indexOf('-', first + 1);
+        if (second < 0 || second >= idEnd) {
             return null;
         }
-        int tagBytes = id.length - KEY_DIGITS;
-        return ByteBuffer.allocate(id.length + 1 + nonce.length)
-                .put(id, 0, KEY_DIGITS)
-                .put((byte) tagBytes)
-                .put(id, KEY_DIGITS, tagBytes)
-                .put(nonce)
-                .array();
+        long epoch = number(text, 0, first, Long.MAX_VALUE);
+        long sequence = number(text, first + 1, second, MAX_SEQUENCE);
+        int tagBytes = 8 + (idEnd - second - 1) / 2;
+        if (epoch < 0 || sequence < 0 || tagBytes > MAX_TAG_BYTES) {
+            return null;
+        }
+        boolean isReceipt = idEnd < text.length();
+        ByteBuffer out =
+                ByteBuffer.allocate(KEY_DIGITS + tagBytes + (isReceipt ? 1 + (text.length() - idEnd - 1) / 2 : 0));
+        for (int digit = KEY_DIGITS - 1; digit >= 0; digit--) {
+            out.put((byte) HEX.toLowHexDigit((int) (sequence >>> 4 * digit)));
+        }
+        if (isReceipt) {
+            out.put((byte) tagBytes);
+        }
+        out.putLong(epoch);
+        boolean isHex =
+                putHex(text, second + 1, idEnd, out) && (!isReceipt || putHex(text, idEnd + 1, text.length(), out));
+        return isHex ? out.array() : null;
     }
 
-    private static byte[] key(long sequence) {
-        return HEX.toHexDigits(sequence, KEY_DIGITS).getBytes(StandardCharsets.US_ASCII);
-    }
-
-    private static long number(String text, long max) {
-        try {
-            long value = Long.parseLong(text, RADIX);
-            return value >= 0 && value <= max && Long.toString(value, RADIX).equals(text) ? value : -1;
-        } catch (NumberFormatException e) {
+    /** Reads lower-case digits without a leading zero; -1 for anything else. */
+    private static long number(String text, int from, int to, long max) {
+        if (from == to || to - from > 1 && text.charAt(from) == '0') {
             return -1;
         }
+        long value = 0;
+        for (int i = from; i < to; i++) {
+            int digit = digit(text.charAt(i));
+            if (digit >= RADIX || value > (max - digit) / RADIX) {
+                return -1;
+            }
+            value = value * RADIX + digit;
+        }
+        return value;
     }
 
-    private static byte[] hex(String text) {
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if ((c < '0' || c > '9') && (c < 'a' || c > 'f')) {
-                return null;
+    /** Returns whether the text has pairs of lower-case hexadecimal digits there. */
+    private static boolean putHex(String text, int from, int to, ByteBuffer out) {
+        for (int i = from; i + 1 < to; i += 2) {
+            int high = digit(text.charAt(i));
+            int low = digit(text.charAt(i + 1));
+            if (high > 0xF || low > 0xF) {
+                return false;
             }
+            out.put((byte) (high << 4 | low));
         }
-        return text.length() % 2 == 0 ? HEX.parseHex(text) : null;
+        return (to - from) % 2 == 0;
+    }
+
+    /** Returns {@link #RADIX} for a character that is no digit. */
+    private static int digit(char c) {
+        if (c >= '0' && c <= '9') {
+            return c - '0';
+        }
+        return c >= 'a' && c <= 'z' ? c - 'a' + 10 : RADIX;
     }
 }

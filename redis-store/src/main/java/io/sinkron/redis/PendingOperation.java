@@ -10,14 +10,17 @@ import java.util.List;
 
 /**
  * An operation in progress at Redis, with its open part and the answers so far. Redis does nothing else while a script runs, so a long
- * operation is done in parts, each in a script call of its own. An enqueue is always done in one.
+ * operation is done in parts, each in a script call of its own. An enqueue takes effect with its last part.
  *
  * <p>A successor may claim the queue between two parts. Then a receive is answered with what it has got. Any other operation is answered as stale: it may
  * be repeated, at worst a receipt is called stale that has done its work. Not thread-safe.
  */
 final class PendingOperation {
-    /** The most receipts, or ids of moves, in one script call. */
-    static final int MAX_RECEIPTS = 64;
+    /** The most receipts of an ack in one script call. */
+    private static final int MAX_ACKED = 64;
+
+    /** The most receipts of another operation, or ids of moves, in one script call: each takes several commands. */
+    private static final int MAX_RECEIPTS = 32;
 
     private final long epoch;
 
@@ -62,8 +65,8 @@ final class PendingOperation {
     }
 
     /** Whether the next part is surely not the last one: what follows on this operation can't be in the same call. */
-    boolean hasMoreReceipts() {
-        return !receipts.isEmpty();
+    boolean hasMoreParts() {
+        return !receipts.isEmpty() || encoded.isCut();
     }
 
     /**
@@ -78,7 +81,7 @@ final class PendingOperation {
             return true;
         }
         answer = answer == null ? part : both(answer, part);
-        if (hasMoreReceipts()) {
+        if (!receipts.isEmpty()) {
             nextReceipts(receipts);
         } else {
             from = QueueReplies.nextPosition(operation, reply, part);
@@ -97,7 +100,8 @@ final class PendingOperation {
     }
 
     private void nextReceipts(List<String> all) {
-        List<String> some = all.subList(0, Math.min(MAX_RECEIPTS, all.size()));
+        int most = operation instanceof QueueOp.Ack ? MAX_ACKED : MAX_RECEIPTS;
+        List<String> some = all.subList(0, Math.min(most, all.size()));
         receipts = all.subList(some.size(), all.size());
         if (operation instanceof QueueOp.Nack nack) {
             operation = new QueueOp.Nack(some, nack.delayMillis(), nack.deadLetter(), nack.reason());

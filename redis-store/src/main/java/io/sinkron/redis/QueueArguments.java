@@ -9,37 +9,41 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 
 /** Turns operations into the arguments of {@link Script#QUEUES}: a letter for each operation, and what {@code READ} in the script expects. */
 final class QueueArguments {
     private static final byte[] NONE = new byte[0];
-    private static final byte[] FALSE = ascii("0");
-    private static final byte[] TRUE = ascii("1");
+
+    /** The most that the messages of one script call's enqueue weigh. A message that needs only one index weighs 1. */
+    private static final int PART_WEIGHT = 128;
+
+    /** The weight of a message with a delay, a time to live, a dedup id or a group. */
+    private static final int HEAVY = 4;
 
     private final long epoch;
-    private final List<byte[]> arguments;
+    private final List<byte[]> arguments = new ArrayList<>();
     private long size;
+    private boolean isCut;
 
-    private QueueArguments(long epoch, int operations) {
+    private QueueArguments(long epoch) {
         this.epoch = epoch;
-        this.arguments = new ArrayList<>(operations * 8);
     }
 
     /**
      * The arguments of one operation, without those that begin a call. A list, as operations are packed into calls by their size.
      *
      * @param size of all of them, in bytes
+     * @param isCut whether they have a part of an enqueue that isn't the last one
      */
-    record Encoded(List<byte[]> arguments, long size) {}
+    record Encoded(List<byte[]> arguments, long size, boolean isCut) {}
 
     /** @param position where to go on, see {@link #firstPosition} */
     static Encoded of(long epoch, QueueOp op, long position) {
-        QueueArguments out = new QueueArguments(epoch, 1);
+        QueueArguments out = new QueueArguments(epoch);
         out.put(op, position);
-        return new Encoded(out.arguments, out.size);
+        return new Encoded(out.arguments, out.size, out.isCut);
     }
 
     /** Returns arguments that make the script continue a long enqueue and do nothing else. */
@@ -52,22 +56,9 @@ final class QueueArguments {
         return op instanceof QueueOp.Receive ? QueueTable.RECEIVE_SWEEP_LIMIT : 0;
     }
 
-    /** Whether {@link Script#COMMON_QUEUES} has the operation. */
-    static boolean isCommon(QueueOp op) {
-        return op instanceof QueueOp.Enqueue
-                || op instanceof QueueOp.Receive
-                || op instanceof QueueOp.Ack
-                || op instanceof QueueOp.Nack
-                || op instanceof QueueOp.Extend
-                || op instanceof QueueOp.Settle
-                || op instanceof QueueOp.ReturnConsumer
-                || op instanceof QueueOp.Configure
-                || op instanceof QueueOp.Claim;
-    }
-
     private void put(QueueOp op, long position) {
         if (op instanceof QueueOp.Enqueue enqueue) {
-            enqueue(enqueue);
+            enqueue(enqueue, (int) position);
         } else if (op instanceof QueueOp.Receive receive) {
             code('R').number(receive.max()).number(receive.visibilityMillis()).text(receive.consumer());
             add(receive.nonce().array()).number(position);
@@ -143,8 +134,10 @@ final class QueueArguments {
                 .optional(settings.deadLetter());
     }
 
-    private void enqueue(QueueOp.Enqueue op) {
-        code('E');
+    private void enqueue(QueueOp.Enqueue op, int from) {
+        List<NewMessage> part = op.messages().subList(from, endOfPart(op.messages(), from));
+        boolean isWhole = part.size() == op.messages().size();
+        code(isWhole ? 'E' : 'L');
         add(MessageNames.tag(epoch, op.nonce().array()));
         if (op.remember().filter(QueueOp.Remember::isByNonce).isPresent()) {
             add(byNonce(op.nonce()));
@@ -154,11 +147,34 @@ final class QueueArguments {
         add(op.remember()
                 .map(r -> ByteBuffer.allocate(8).putLong(r.fingerprint()).array())
                 .orElse(NONE));
-        flag(op.messages().stream().anyMatch(message -> message.dedupId().isPresent()));
-        number(op.messages().size());
-        for (NewMessage message : op.messages()) {
+        boolean hasDedups = false;
+        for (NewMessage message : part) {
+            hasDedups |= message.dedupId().isPresent();
+        }
+        flag(hasDedups).number(part.size());
+        for (NewMessage message : part) {
             add(StoredMessage.incoming(message));
         }
+        if (!isWhole) {
+            isCut = from + part.size() < op.messages().size();
+            number(from).flag(!isCut);
+        }
+    }
+
+    private static int endOfPart(List<NewMessage> messages, int from) {
+        int weight = 0;
+        for (int i = from; i < messages.size(); i++) {
+            NewMessage message = messages.get(i);
+            boolean isHeavy = message.delayMillis() > 0
+                    || message.ttlMillis() > 0
+                    || message.dedupId().isPresent()
+                    || message.group().isPresent();
+            weight += isHeavy ? HEAVY : 1;
+            if (weight > PART_WEIGHT) {
+                return i;
+            }
+        }
+        return messages.size();
     }
 
     /** Under what the request of a nonce is remembered; a client's key begins otherwise. */
@@ -171,7 +187,13 @@ final class QueueArguments {
 
     /** Those that can be names at all; the others stay behind. */
     private void named(List<String> names, Function<String, byte[]> parse) {
-        List<byte[]> known = names.stream().map(parse).filter(Objects::nonNull).toList();
+        List<byte[]> known = new ArrayList<>(names.size());
+        for (String name : names) {
+            byte[] parsed = parse.apply(name);
+            if (parsed != null) {
+                known.add(parsed);
+            }
+        }
         number(known.size());
         known.forEach(this::add);
     }
@@ -181,15 +203,15 @@ final class QueueArguments {
     }
 
     private QueueArguments number(long value) {
-        return add(ascii(Long.toString(value)));
+        return add(digits(value));
     }
 
     private QueueArguments flag(boolean value) {
-        return add(value ? TRUE : FALSE);
+        return number(value ? 1 : 0);
     }
 
     private QueueArguments text(String value) {
-        return add(Bytes.utf8(value).array());
+        return add(value.isEmpty() ? NONE : Bytes.utf8(value).array());
     }
 
     /** Nothing, or a plus sign and the text: so that an empty text differs from none. */
@@ -206,6 +228,11 @@ final class QueueArguments {
         arguments.add(argument);
         size += argument.length + 16L; // and what the protocol adds
         return this;
+    }
+
+    /** Returns a number in decimal digits. */
+    static byte[] digits(long value) {
+        return value >= 0 && value < 10 ? new byte[] {(byte) ('0' + value)} : ascii(Long.toString(value));
     }
 
     static byte[] ascii(String text) {

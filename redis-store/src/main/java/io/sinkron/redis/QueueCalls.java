@@ -33,18 +33,10 @@ final class QueueCalls {
      * @param arguments of the operations
      * @param size of the arguments in bytes
      * @param grows whether there are enqueues
-     * @param isCommon whether {@link Script#COMMON_QUEUES} has all of the operations
      */
-    record Call(
-            byte[] meta,
-            long epoch,
-            String caller,
-            List<byte[]> arguments,
-            long size,
-            boolean grows,
-            boolean isCommon) {}
+    record Call(byte[] meta, long epoch, byte[] caller, List<byte[]> arguments, long size, boolean grows) {}
 
-    private record Waiting(Call call, CompletableFuture<List<Object>> answer) {}
+    private record Waiting(Call call, CompletableFuture<List<?>> answer) {}
 
     private final RedisChannel channel;
     private final Supplier<String> clock;
@@ -75,7 +67,7 @@ final class QueueCalls {
     }
 
     /** Returns one reply for each operation that was done, the first ones; fails with {@link StoreException} only. */
-    CompletionStage<List<Object>> run(Call call) {
+    CompletionStage<List<?>> run(Call call) {
         Waiting mine = new Waiting(call, new CompletableFuture<>());
         synchronized (waiting) {
             if (outstanding >= channel.maxOutstanding()) {
@@ -107,26 +99,50 @@ final class QueueCalls {
             underWay++;
             schedule();
         }
+        int size = 4;
+        boolean grows = false;
+        for (Waiting each : batch) {
+            size += 3 + each.call.arguments().size();
+            grows |= each.call.grows();
+        }
         List<byte[]> keys = new ArrayList<>(batch.size());
-        List<byte[]> arguments = new ArrayList<>();
-        boolean grows = batch.stream().anyMatch(each -> each.call.grows());
+        List<byte[]> arguments = new ArrayList<>(size);
         arguments.add(QueueArguments.ascii(clock.get()));
-        arguments.add(QueueArguments.ascii(Integer.toString(budget)));
-        arguments.add(QueueArguments.ascii(grows ? "1" : "0"));
-        arguments.add(QueueArguments.ascii(Integer.toString(batch.size())));
+        arguments.add(QueueArguments.digits(budget));
+        arguments.add(QueueArguments.digits(grows ? 1 : 0));
+        arguments.add(QueueArguments.digits(batch.size()));
         for (Waiting each : batch) {
             keys.add(each.call.meta());
-            arguments.add(QueueArguments.ascii(Long.toString(each.call.epoch())));
-            arguments.add(QueueArguments.ascii(each.call.caller()));
-            arguments.add(
-                    QueueArguments.ascii(Integer.toString(each.call.arguments().size())));
+            arguments.add(QueueArguments.digits(each.call.epoch()));
+            arguments.add(each.call.caller());
+            arguments.add(QueueArguments.digits(each.call.arguments().size()));
             arguments.addAll(each.call.arguments());
         }
         if (isCluster) { // or a call could find some of a queue's keys only, while their slot moves
             batch.forEach(each -> keys.addAll(QueueKeys.behind(each.call.meta())));
         }
-        channel.runQueues(keys, arguments, grows, batch.stream().allMatch(each -> each.call.isCommon()))
-                .whenComplete((replies, error) -> answered(batch, replies, error));
+        channel.runQueues(keys, arguments, grows)
+                .whenComplete((result, error) -> answered(batch, error == null ? byQueue(result) : List.of(), error));
+    }
+
+    /**
+     * Cuts the script's result into one element for each queue: the list of its replies, a negative number if its turn
+     * did not come, or the text of its error. Returns no elements for a malformed result.
+     */
+    static List<Object> byQueue(List<Object> result) {
+        List<Object> queues = new ArrayList<>();
+        for (int at = 0; at < result.size(); ) {
+            Object head = result.get(at++);
+            if (head instanceof byte[] || head instanceof Long size && size < 0) {
+                queues.add(head);
+            } else if (head instanceof Long size && size <= result.size() - at) {
+                queues.add(result.subList(at, at + size.intValue()));
+                at += size.intValue();
+            } else {
+                return List.of();
+            }
+        }
+        return queues;
     }
 
     private void take(List<Waiting> batch) {
@@ -169,7 +185,7 @@ final class QueueCalls {
             schedule();
         }
         for (int i = 0; i < batch.size(); i++) {
-            CompletableFuture<List<Object>> answer = batch.get(i).answer;
+            CompletableFuture<List<?>> answer = batch.get(i).answer;
             if (error != null) {
                 answer.completeExceptionally(StoreErrors.of(error));
             } else if (replies.size() != batch.size()) {
@@ -181,11 +197,11 @@ final class QueueCalls {
         }
     }
 
-    private static void complete(CompletableFuture<List<Object>> answer, Object reply) {
+    private static void complete(CompletableFuture<List<?>> answer, Object reply) {
         if (reply instanceof byte[] problem) {
             answer.completeExceptionally(StoreErrors.ofQueue(new String(problem, StandardCharsets.UTF_8)));
         } else if (reply instanceof List<?> done) {
-            answer.complete(List.copyOf(done));
+            answer.complete(done);
         }
     }
 }

@@ -25,7 +25,8 @@ final class QueueKeys {
             "moves",
             "move-order",
             "move-lanes",
-            "incoming");
+            "incoming",
+            "staged");
 
     private static final int MAX_NAME_BYTES = 512;
 

@@ -13,7 +13,7 @@ import io.sinkron.spi.QueueOp;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HexFormat;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,18 +44,33 @@ final class QueueReplies {
      */
     QueueAnswer read(QueueOp op, Object reply, QueueAnswer before) throws MalformedMessageException {
         try {
-            return read(op, (List<?>) reply, before);
+            return reply instanceof byte[] text ? read(op, text) : read(op, (List<?>) reply, before);
         } catch (RuntimeException e) {
             throw new MalformedMessageException("Redis answered an operation with something else: " + e);
         }
     }
 
+    private QueueAnswer read(QueueOp op, byte[] reply) throws MalformedMessageException {
+        char code = (char) reply[0];
+        return switch (code) {
+            case 'E' -> new QueueAnswer.Enqueued(items(reply));
+            case 'r' -> receivedPlain((QueueOp.Receive) op, ByteBuffer.wrap(reply, 1, reply.length - 1));
+            case 'A' -> acked(op, Arrays.copyOfRange(reply, 1, reply.length));
+            case 'c' -> new QueueAnswer.Claimed(epoch);
+            case 's' -> new QueueAnswer.Configured(((QueueOp.Configure) op).settings());
+            case 'd' -> new QueueAnswer.Done();
+            case 'u' -> new QueueAnswer.NoSuchQueue(queue);
+            case 'i' ->
+                new QueueAnswer.IdempotencyMismatch(
+                        ((QueueOp.Enqueue) op).remember().orElseThrow().key());
+            default -> throw unknown(code);
+        };
+    }
+
     private QueueAnswer read(QueueOp op, List<?> reply, QueueAnswer before) throws MalformedMessageException {
         char code = (char) bytes(reply, 0)[0];
         return switch (code) {
-            case 'E' -> new QueueAnswer.Enqueued(items(bytes(reply, 1)));
             case 'R' -> received((QueueOp.Receive) op, reply);
-            case 'A' -> acked(op, bytes(reply, 1));
             case 'N' -> returned(op, bytes(reply, 1), isTrue(reply, 2));
             case 'W' -> new QueueAnswer.Swept(number(reply, 1), number(reply, 2), isTrue(reply, 3));
             case 'P' -> peeked((QueueOp.Peek) op, reply, before);
@@ -63,24 +78,15 @@ final class QueueReplies {
             case 'M' -> new QueueAnswer.Moves(moves((List<?>) reply.get(1), text(reply, 3), before));
             case 'U' -> new QueueAnswer.Purged(number(reply, 1));
             case 'V' -> new QueueAnswer.Redriven(number(reply, 1), Long.parseLong(text(reply, 2)));
-            case 'c' -> new QueueAnswer.Claimed(epoch);
-            case 's' -> new QueueAnswer.Configured(((QueueOp.Configure) op).settings());
-            case 'd' -> new QueueAnswer.Done();
-            default -> refusal(code, op, reply);
+            case 'L' -> new QueueAnswer.Done();
+            case 'e' -> new QueueAnswer.StaleEpoch(Long.parseLong(text(reply, 1)));
+            case 'f', 'o' -> new QueueAnswer.QueueFull(number(reply, 1));
+            default -> throw unknown(code);
         };
     }
 
-    private QueueAnswer refusal(char code, QueueOp op, List<?> reply) throws MalformedMessageException {
-        return switch (code) {
-            case 'e' -> new QueueAnswer.StaleEpoch(Long.parseLong(text(reply, 1)));
-            case 'u' -> new QueueAnswer.NoSuchQueue(queue);
-            case 'f' -> new QueueAnswer.QueueFull(number(reply, 1));
-            case 'o' -> new QueueAnswer.QueueFull(number(reply, 1));
-            case 'i' ->
-                new QueueAnswer.IdempotencyMismatch(
-                        ((QueueOp.Enqueue) op).remember().orElseThrow().key());
-            default -> throw new MalformedMessageException("Redis answered an operation with '" + code + "'");
-        };
+    private static MalformedMessageException unknown(char code) {
+        return new MalformedMessageException("Redis answered an operation with '" + code + "'");
     }
 
     /**
@@ -89,10 +95,14 @@ final class QueueReplies {
      * @param part what the reply was read as
      */
     static long nextPosition(QueueOp op, Object reply, QueueAnswer part) throws MalformedMessageException {
-        List<?> fields = (List<?>) reply;
+        if (!(reply instanceof List<?> fields)) {
+            return -1;
+        }
         try {
             if (op instanceof QueueOp.Receive) {
                 return number(fields, 5);
+            } else if (op instanceof QueueOp.Enqueue && part instanceof QueueAnswer.Done) {
+                return number(fields, 1);
             } else if (op instanceof QueueOp.Sweep) {
                 return number(fields, 4);
             } else if (op instanceof QueueOp.Peek peek) {
@@ -122,17 +132,17 @@ final class QueueReplies {
                 && code[0] == 'o';
     }
 
-    /** Behind the items there may be space. */
+    /** The items follow the reply's letter. Behind them there may be space. */
     private static List<QueueAnswer.Enqueued.Item> items(byte[] packed) {
         List<QueueAnswer.Enqueued.Item> items = new ArrayList<>();
-        for (int at = 0; at < packed.length && packed[at] != ' '; ) {
+        for (int at = 1; at < packed.length && packed[at] != ' '; ) {
             boolean isKnown = packed[at] == '1';
-            String key = new String(packed, at + 1, MessageNames.KEY_DIGITS, StandardCharsets.US_ASCII);
+            long sequence = sequence(new String(packed, at + 1, MessageNames.KEY_DIGITS, StandardCharsets.US_ASCII));
             at += 1 + MessageNames.KEY_DIGITS;
             byte[] tag = new byte[packed[at] & 0xFF];
             System.arraycopy(packed, at + 1, tag, 0, tag.length);
             at += 1 + tag.length;
-            items.add(new QueueAnswer.Enqueued.Item(MessageNames.id(key, tag), isKnown));
+            items.add(new QueueAnswer.Enqueued.Item(MessageNames.id(sequence, tag), isKnown));
         }
         return items;
     }
@@ -141,12 +151,24 @@ final class QueueReplies {
         long until = number(reply, 3);
         List<?> shown = (List<?>) reply.get(4);
         List<Delivery> deliveries = new ArrayList<>(shown.size() / DELIVERED_FIELDS);
-        String suffix =
-                shown.isEmpty() ? "" : "." + HexFormat.of().formatHex(op.nonce().array());
+        String suffix = shown.isEmpty() ? "" : MessageNames.receiptSuffix(op.nonce());
         for (int i = 0; i < shown.size(); i += DELIVERED_FIELDS) {
             deliveries.add(delivery(shown, i, suffix, until));
         }
         return new QueueAnswer.Received(deliveries, number(reply, 1), isTrue(reply, 2));
+    }
+
+    /** Reads the first deliveries of messages with consecutive sequences. */
+    private static QueueAnswer receivedPlain(QueueOp.Receive op, ByteBuffer in) throws MalformedMessageException {
+        long nextDue = in.getLong();
+        boolean movesPending = in.get() == '1';
+        long until = in.getLong();
+        List<Delivery> deliveries = new ArrayList<>();
+        String suffix = MessageNames.receiptSuffix(op.nonce());
+        for (long sequence = in.getLong(); in.hasRemaining(); sequence++) {
+            deliveries.add(delivery(StoredMessage.read(in), sequence, suffix, 1, 0, until));
+        }
+        return new QueueAnswer.Received(deliveries, nextDue, movesPending);
     }
 
     /** The script shows as much of a page as its budget allows; where the page ends by its bytes is decided here. */
@@ -167,7 +189,7 @@ final class QueueReplies {
             Leaving left = Leaving.read(bytes(leaving, i + 1));
             StoredMessage message = left.message;
             found.add(new Delivery(
-                    MessageNames.id(key, message.tag()),
+                    MessageNames.id(sequence(key), message.tag()),
                     "",
                     message.body(),
                     headers(left),
@@ -238,7 +260,14 @@ final class QueueReplies {
     private static Delivery delivery(List<?> shown, int at, String receiptSuffix, long until)
             throws MalformedMessageException {
         StoredMessage message = StoredMessage.read(ByteBuffer.wrap(bytes(shown, at + 1)));
-        String id = MessageNames.id(text(shown, at), message.tag());
+        long sequence = sequence(text(shown, at));
+        return delivery(
+                message, sequence, receiptSuffix, (int) number(shown, at + 2), (int) number(shown, at + 3), until);
+    }
+
+    private static Delivery delivery(
+            StoredMessage message, long sequence, String receiptSuffix, int deliveries, int failures, long until) {
+        String id = MessageNames.id(sequence, message.tag());
         return new Delivery(
                 id,
                 receiptSuffix.isEmpty() ? "" : id + receiptSuffix,
@@ -246,8 +275,8 @@ final class QueueReplies {
                 message.headers(),
                 message.priority(),
                 message.group(),
-                (int) number(shown, at + 2),
-                (int) number(shown, at + 3),
+                deliveries,
+                failures,
                 message.enqueuedAtMillis(),
                 until);
     }
@@ -274,9 +303,10 @@ final class QueueReplies {
     /** The script has seen only those that can be receipts. */
     private static List<String> stale(List<String> receipts, byte[] mask) throws MalformedMessageException {
         List<String> stale = new ArrayList<>(0);
+        boolean isEachSeen = mask.length == receipts.size();
         int at = 0;
         for (String receipt : receipts) {
-            if (MessageNames.parseReceipt(receipt) == null || mask[at++] == '0') {
+            if (!isEachSeen && MessageNames.parseReceipt(receipt) == null || mask[at++] == '0') {
                 stale.add(receipt);
             }
         }
@@ -325,7 +355,7 @@ final class QueueReplies {
         for (int i = 0; i < shown.size(); i += 2) {
             Leaving left = Leaving.read(bytes(shown, i + 1));
             StoredMessage message = left.message;
-            String id = MessageNames.id(text(shown, i), message.tag());
+            String id = MessageNames.id(sequence(text(shown, i)), message.tag());
             NewMessage moved = new NewMessage(
                     message.body(),
                     headers(left),

@@ -163,14 +163,12 @@ final class RedisChannel {
      * Does operations on queues, by a function where the server has them.
      *
      * @param grows whether there are enqueues; if Redis has no memory left, they alone are refused
-     * @param isCommon whether {@link Script#COMMON_QUEUES} has all of the operations
-     * @return what each queue was answered, or a text for an error
+     * @return the script's result
      */
-    CompletionStage<List<Object>> runQueues(
-            List<byte[]> keys, List<byte[]> arguments, boolean grows, boolean isCommon) {
+    CompletionStage<List<Object>> runQueues(List<byte[]> keys, List<byte[]> arguments, boolean grows) {
         Link current = link;
         if (current == null || !current.server().hasFunctions()) {
-            return run(new Call(isCommon ? Script.COMMON_QUEUES : Script.QUEUES, keys, arguments));
+            return run(new Call(Script.QUEUES, keys, arguments));
         }
         return function(keys, arguments, grows, false);
     }
@@ -186,9 +184,9 @@ final class RedisChannel {
         }
         CommandArgs<byte[], byte[]> args = new CommandArgs<>(CODEC)
                 .add(grows ? library.growingName() : library.name())
-                .add(keys.size())
-                .addKeys(keys)
-                .addValues(arguments);
+                .add(keys.size());
+        keys.forEach(args::add);
+        arguments.forEach(args::add);
         CompletionStage<List<Object>> answer = acknowledged(
                         enlist(CommandType.FCALL, new NestedMultiOutput<>(CODEC), args, commands), commands)
                 .handle((reply, error) -> {
@@ -228,7 +226,7 @@ final class RedisChannel {
                 new CommandArgs<>(CODEC).addKey(key).add(field));
     }
 
-    /** A thread that serves connections: what it is given to do waits until it has handled the answers that have come. */
+    /** The thread that serves the connection: what it is given to do waits until it has handled the answers that have come. */
     Executor loop() {
         return loop;
     }
@@ -376,7 +374,9 @@ final class RedisChannel {
         } else {
             args.add(call.script().sha());
         }
-        args.add(call.keys().size()).addKeys(call.keys()).addValues(call.arguments());
+        args.add(call.keys().size());
+        call.keys().forEach(args::add);
+        call.arguments().forEach(args::add);
         CommandType type = inFull ? CommandType.EVAL : CommandType.EVALSHA;
         CompletionStage<List<Object>> answer =
                 acknowledged(enlist(type, new NestedMultiOutput<>(CODEC), args, commands), commands);

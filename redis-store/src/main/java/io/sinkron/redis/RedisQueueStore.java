@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 final class RedisQueueStore implements QueueStore {
     /** The budget of a script call, in Redis commands: one to two milliseconds. */
-    static final int BUDGET = 500;
+    static final int BUDGET = 300;
 
     private static final Logger LOG = LoggerFactory.getLogger(RedisQueueStore.class);
 
@@ -64,8 +64,8 @@ final class RedisQueueStore implements QueueStore {
         final long epoch;
         final QueueCalls calls;
         final byte[] meta;
-        final String caller = name + " " + turn.get();
-        final ArrayDeque<PendingOperation> waiting = new ArrayDeque<>();
+        final byte[] caller = QueueArguments.ascii(name + " " + turn.get());
+        final ArrayDeque<PendingOperation> waiting;
         final List<QueueAnswer> answers;
         final CompletableFuture<List<QueueAnswer>> result = new CompletableFuture<>();
         boolean isBegun;
@@ -76,13 +76,14 @@ final class RedisQueueStore implements QueueStore {
             this.epoch = epoch;
             this.meta = QueueKeys.checkedMeta(options.prefix(), queue);
             this.calls = routes.of(meta).calls();
+            this.waiting = new ArrayDeque<>(operations.size());
             operations.forEach(operation -> waiting.add(new PendingOperation(epoch, operation)));
             this.answers = new ArrayList<>(operations.size());
         }
 
         /** The messages of a long enqueue are put in their places before the next operation, which needn't be sent along each time. */
         private void place() {
-            calls.run(new QueueCalls.Call(meta, epoch, caller, QueueArguments.placing(), 1, false, true))
+            calls.run(new QueueCalls.Call(meta, epoch, caller, QueueArguments.placing(), 1, false))
                     .whenComplete((replies, error) -> {
                         if (error != null) {
                             fail(StoreErrors.of(error));
@@ -122,7 +123,7 @@ final class RedisQueueStore implements QueueStore {
                     break;
                 }
                 batch.add(pending);
-                if (isDrop(pending) || pending.hasMoreReceipts()) {
+                if (isDrop(pending) || pending.hasMoreParts()) {
                     break;
                 }
             }
@@ -133,34 +134,35 @@ final class RedisQueueStore implements QueueStore {
             List<byte[]> arguments = new ArrayList<>();
             long size = 0;
             boolean grows = false;
-            boolean isCommon = true;
             for (PendingOperation pending : batch) {
                 arguments.addAll(pending.encoded().arguments());
                 size += pending.encoded().size();
                 grows |= pending.operation() instanceof QueueOp.Enqueue;
-                isCommon &= QueueArguments.isCommon(pending.operation());
             }
-            return new QueueCalls.Call(meta, epoch, caller, arguments, size, grows, isCommon);
+            return new QueueCalls.Call(meta, epoch, caller, arguments, size, grows);
         }
 
         /** The queue is listed before it may be there. */
         private CompletionStage<?> listed(List<PendingOperation> batch) {
-            if (batch.stream().anyMatch(pending -> pending.operation() instanceof QueueOp.Claim)) {
-                index.forgetting(queue);
+            boolean mayCreate = false;
+            for (PendingOperation pending : batch) {
+                QueueOp op = pending.operation();
+                if (op instanceof QueueOp.Claim) {
+                    index.forgetting(queue);
+                }
+                mayCreate |= op instanceof QueueOp.Enqueue || op instanceof QueueOp.Configure;
             }
-            boolean mayCreate = batch.stream()
-                    .map(PendingOperation::operation)
-                    .anyMatch(op -> op instanceof QueueOp.Enqueue || op instanceof QueueOp.Configure);
             return mayCreate ? index.creating(queue, epoch) : CompletableFuture.completedFuture(null);
         }
 
         /** The script answers as many operations as its budget allows; the last of them may be unfinished. */
-        private void accept(List<PendingOperation> batch, List<Object> replies, int version) {
+        private void accept(List<PendingOperation> batch, List<?> replies, int version) {
             if (replies.isEmpty()) {
                 place();
                 return;
             }
             isBegun = true;
+            boolean hasLoss = false;
             QueueReplies reader = new QueueReplies(queue, epoch);
             try {
                 if (replies.size() > batch.size()) {
@@ -172,6 +174,7 @@ final class RedisQueueStore implements QueueStore {
                     noteMemory(pending.operation(), replies.get(i));
                     if (pending.accept(reader, replies.get(i))) {
                         answers.add(pending.answer());
+                        hasLoss |= isLoss(pending.answer());
                         waiting.remove();
                         if (isDrop(pending) && pending.answer() instanceof QueueAnswer.Done) {
                             index.dropped(queue, epoch, version);
@@ -184,7 +187,7 @@ final class RedisQueueStore implements QueueStore {
                 fail(new StoreException(e.getMessage(), true));
                 return;
             }
-            if (!hasAskedForOwner && answers.stream().anyMatch(this::isLoss)) {
+            if (hasLoss && !hasAskedForOwner) {
                 hasAskedForOwner = true;
                 routes.owner().checkOwner().whenComplete((ours, error) -> {
                     if (error == null) {

@@ -13,6 +13,8 @@ import io.lettuce.core.cluster.RedisClusterURIUtil;
 import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.DefaultClientResources;
+import io.lettuce.core.resource.DefaultEventLoopGroupProvider;
+import io.lettuce.core.resource.EventLoopGroupProvider;
 import io.lettuce.core.resource.Transports;
 import io.netty.channel.EventLoopGroup;
 import io.netty.resolver.AddressResolverGroup;
@@ -42,7 +44,7 @@ import java.util.stream.Collectors;
  */
 final class RedisServers implements AutoCloseable {
     private static final List<Script> SCRIPTS = List.of(Script.MEMORY, Script.SWEEP, Script.UNLIST, Script.CLUSTER);
-    private static final int IO_THREADS = 2;
+    private static final int TIMER_THREADS = 2;
     private static final long SHUTDOWN_SECONDS = 2;
     private static final byte[] NO_FIELD = new byte[0];
 
@@ -60,6 +62,10 @@ final class RedisServers implements AutoCloseable {
     private final RedisClient client;
     private final ClientResources resources;
     private final AddressResolverGroup<InetSocketAddress> names;
+
+    /** One thread for all connections, so that it sends the calls that it has gathered without waking another one. */
+    private final EventLoopGroupProvider threads = new DefaultEventLoopGroupProvider(1);
+
     private final EventLoopGroup loops;
     private final KeyOwner owner;
     private final Acknowledge acknowledge;
@@ -94,11 +100,11 @@ final class RedisServers implements AutoCloseable {
         primary.uris().forEach(each -> each.setTimeout(options.commandTimeout()));
         this.names = names;
         this.resources = DefaultClientResources.builder()
-                .ioThreadPoolSize(IO_THREADS)
-                .computationThreadPoolSize(IO_THREADS)
+                .eventLoopGroupProvider(threads)
+                .computationThreadPoolSize(TIMER_THREADS)
                 .addressResolverGroup(names)
                 .build();
-        this.loops = resources.eventLoopGroupProvider().allocate(Transports.eventLoopGroupClass());
+        this.loops = threads.allocate(Transports.eventLoopGroupClass());
         this.client = RedisClient.create(resources, primary.uris().get(0));
         this.client.setOptions(clientOptions(options));
         this.client.addListener(new RedisConnectionStateListener() {
@@ -310,7 +316,7 @@ final class RedisServers implements AutoCloseable {
         return probe;
     }
 
-    /** One of the threads that serve connections. */
+    /** The thread that serves the connections. */
     Executor loop() {
         return loops.next();
     }
@@ -331,6 +337,7 @@ final class RedisServers implements AutoCloseable {
     public void close() {
         client.shutdownAsync(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS).handle((done, error) -> {
             resources.shutdown(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS);
+            threads.shutdown(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS);
             return CompletableFuture.completedFuture(null);
         });
     }

@@ -7,24 +7,15 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.Arrays;
 import java.util.HexFormat;
-import java.util.stream.Stream;
 
 /** A Lua script of this package and the SHA-1 by which Redis knows it once it has seen it. Immutable. */
 final class Script {
-    private static final String[] COMMON_PARTS = {
-        "queue-1-state.lua", "queue-2-contents.lua", "queue-3-deliveries.lua", "queue-4-enqueues.lua"
-    };
-    private static final String UPKEEP_PART = "queue-5-upkeep.lua";
-    private static final String CALLS_PART = "queue-6-calls.lua";
-    private static final String SCRIPT_PART = "queue-7-script.lua";
-
-    /** All operations on queues, for a Redis without functions. */
-    static final Script QUEUES = of(parts(UPKEEP_PART, CALLS_PART, SCRIPT_PART));
-
-    /** The most frequent ones: enqueue, receive, ack and what goes with them. Redis defines all of a script's functions at each call, so this one is quicker. */
-    static final Script COMMON_QUEUES = of(parts(CALLS_PART, SCRIPT_PART));
+    /**
+     * The operations on queues, for a Redis without functions. It defines a script's functions at each call, so those
+     * that plain messages don't need are defined only on demand.
+     */
+    static final Script QUEUES = new Script(queueParts() + read("queue-9-script.lua"));
 
     /** One operation on one key of the cache's memory. */
     static final Script MEMORY = of("memory.lua");
@@ -47,8 +38,8 @@ final class Script {
     private final byte[] text;
     private final String sha;
 
-    private Script(byte[] text) {
-        this.text = text;
+    private Script(String source) {
+        this.text = source.getBytes(StandardCharsets.US_ASCII);
         try {
             this.sha =
                     HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(text));
@@ -57,8 +48,17 @@ final class Script {
         }
     }
 
-    private static String[] parts(String... others) {
-        return Stream.concat(Arrays.stream(COMMON_PARTS), Arrays.stream(others)).toArray(String[]::new);
+    private static String queueParts() {
+        return read("queue-1-state.lua", "queue-2-plain.lua")
+                + "local function defineIndexed()\n"
+                + read(
+                        "queue-3-indexes.lua",
+                        "queue-4-deliveries.lua",
+                        "queue-5-enqueues.lua",
+                        "queue-6-upkeep.lua",
+                        "queue-7-operations.lua")
+                + "end\n"
+                + read("queue-8-calls.lua");
     }
 
     /**
@@ -77,14 +77,19 @@ final class Script {
         }
 
         private static Library make() {
-            Script functions = of(parts(UPKEEP_PART, CALLS_PART, "queue-7-library.lua"));
-            String name = "sinkron_" + functions.sha().substring(0, 16);
-            String body = new String(functions.text, StandardCharsets.US_ASCII).replace("'NAME", "'" + name);
-            return new Library("#!lua name=" + name + "\nlocal function define()\n" + body, name, name + "_growing");
+            String body =
+                    "local function define()\n" + queueParts() + "return run\nend\n" + read("queue-9-library.lua");
+            String name = "sinkron_" + new Script(body).sha().substring(0, 16);
+            return new Library(
+                    "#!lua name=" + name + "\n" + body.replace("'NAME", "'" + name), name, name + "_growing");
         }
     }
 
-    private static Script of(String... parts) {
+    private static Script of(String file) {
+        return new Script(read(file));
+    }
+
+    private static String read(String... parts) {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         for (String part : parts) {
             try (InputStream in = Script.class.getResourceAsStream(part)) {
@@ -97,7 +102,7 @@ final class Script {
                 throw new UncheckedIOException("cannot read the script " + part, e);
             }
         }
-        return new Script(text.toByteArray());
+        return text.toString(StandardCharsets.US_ASCII);
     }
 
     /** A copy of its bytes. */

@@ -6,5 +6,8 @@ local owner = redis.call('GET', KEYS[1])
 if not owner or owner == ARGV[1] .. ' ' .. ARGV[2] then -- the second one is what an operator writes
   owner = ARGV[1] .. ' ' .. ARGV[2] .. ' ' .. ARGV[3]
   redis.call('SET', KEYS[1], owner)
+elseif string.find(owner, ARGV[1] .. ' 2 ', 1, true) == 1 then -- format 3 adds to format 2, whose readers would overlook plain messages
+  owner = ARGV[1] .. ' ' .. ARGV[2] .. string.sub(owner, #ARGV[1] + 3)
+  redis.call('SET', KEYS[1], owner)
 end
 return { owner }

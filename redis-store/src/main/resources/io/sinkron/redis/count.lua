@@ -1,4 +1,4 @@
--- The numbers of one queue, whoever owns it, for lists of many: queue-5-upkeep.lua has the same under the owner's claim. KEYS are the queue's meta,
+-- The numbers of one queue, whoever owns it, for lists of many: queue-6-upkeep.lua has the same under the owner's claim. KEYS are the queue's meta,
 -- ready, held, delayed, flight, moves, bucket-order, body and incoming; ARGV is the clock, '' for Redis' own. Changes nothing.
 
 local call = redis.call
@@ -16,7 +16,7 @@ if incoming ~= '' then
 end
 
 -- The oldest message is in the first bucket, or in the newest one; its time stands behind the first byte of what is stored.
-local mark, enqueued, acked, inNewest = struct.unpack('>I8I8I8i4', #meta[2] < 28 and meta[2] .. '\0\0\0\0' or meta[2])
+local mark, enqueued, acked, inNewest, _, runSize, open = struct.unpack('>I8I8I8i4I8I4I2', meta[2] .. string.rep('\0', 18))
 local bucket = call('ZRANGE', KEYS[7], 0, 0)[1] or inNewest > 0 and string.format('%010x', math.floor(enqueued / 256))
 for i = 0, bucket and 255 or -1 do
   local message = call('HGET', KEYS[8], bucket .. string.format('%02x', i))
@@ -38,6 +38,6 @@ end
 
 local leaving = call('HLEN', KEYS[6])
 return {
-  'T', call('ZCARD', KEYS[2]) + call('ZCARD', KEYS[3]) + coming, call('ZCARD', KEYS[4]) + postponed + leaving, leaving, call('ZCARD', KEYS[5]),
-  dead, enqueued, acked, age, paused, visibility, maxDeliveries, maxLength, retention, deadLetter, meta[1] or '0'
+  'T', call('ZCARD', KEYS[2]) + call('ZCARD', KEYS[3]) + runSize + coming, call('ZCARD', KEYS[4]) + postponed + leaving, leaving,
+  call('ZCARD', KEYS[5]) + open, dead, enqueued, acked, age, paused, visibility, maxDeliveries, maxLength, retention, deadLetter, meta[1] or '0'
 }

@@ -36,7 +36,7 @@ class KeyOwnerTest {
             StoreException refusal = failureOf(other.queueStore().belongsTo(THEIRS));
             assertFalse(refusal.isMaybeApplied());
             assertTrue(refusal.getMessage().contains("belong to the cluster abc, this one is ffffffffffffffff"));
-            assertTrue(refusal.getMessage().endsWith("redis-cli SET " + prefix + ":cluster 'ffffffffffffffff 2'"));
+            assertTrue(refusal.getMessage().endsWith("redis-cli SET " + prefix + ":cluster 'ffffffffffffffff 3'"));
             failureOf(other.memoryStore().belongsTo(THEIRS));
             await(apart.queueStore().belongsTo(THEIRS));
         }
@@ -47,12 +47,12 @@ class KeyOwnerTest {
         String prefix = "format-" + UUID.randomUUID();
         try (RedisStores stores = RedisStores.connect(SharedRedis.uri(), RedisOptions.DEFAULT.withPrefix(prefix));
                 RedisClient client = RedisClient.create(SharedRedis.uri())) {
-            client.connect().sync().set(prefix + ":cluster", "abc 3");
+            client.connect().sync().set(prefix + ":cluster", "abc 4");
             StoreException refusal = failureOf(stores.queueStore().belongsTo(OURS));
-            assertTrue(refusal.getMessage().contains("have the format 3, this release knows 2"), refusal.getMessage());
+            assertTrue(refusal.getMessage().contains("have the format 4, this release knows 3"), refusal.getMessage());
             client.connect().sync().set(prefix + ":cluster", "abc");
             refusal = failureOf(stores.queueStore().belongsTo(OURS));
-            assertTrue(refusal.getMessage().contains("have the format 1, this release knows 2"), refusal.getMessage());
+            assertTrue(refusal.getMessage().contains("have the format 1, this release knows 3"), refusal.getMessage());
         }
     }
 
@@ -76,7 +76,19 @@ class KeyOwnerTest {
             failureOf(other.queueStore().belongsTo(THEIRS));
 
             redis.command("FLUSHALL");
-            redis.awaitReply("abc 2 ", "GET", "sinkron:cluster");
+            redis.awaitReply("abc 3 ", "GET", "sinkron:cluster");
+        }
+    }
+
+    @Test
+    void ownKeysOfTheFormatBeforeAreMarkedSoThatEarlierBuildsLeaveThem() throws Exception {
+        String prefix = "test-" + UUID.randomUUID();
+        SharedRedis.process().command("SET", prefix + ":cluster", "abc 2 77");
+        try (RedisStores stores = RedisStores.connect(SharedRedis.uri(), RedisOptions.DEFAULT.withPrefix(prefix))) {
+            failureOf(stores.queueStore().belongsTo(THEIRS));
+            assertEquals("$8\r\nabc 2 77\r\n", SharedRedis.process().command("GET", prefix + ":cluster"));
+            await(stores.queueStore().belongsTo(OURS));
+            assertEquals("$8\r\nabc 3 77\r\n", SharedRedis.process().command("GET", prefix + ":cluster"));
         }
     }
 
@@ -87,7 +99,7 @@ class KeyOwnerTest {
             await(stores.queueStore().belongsTo(OURS));
             run(stores.queueStore(), "q", new QueueOp.Claim());
             redis.command("FLUSHALL");
-            redis.command("SET", "sinkron:cluster", "def 2");
+            redis.command("SET", "sinkron:cluster", "def 3");
             StoreException refusal = failureOf(stores.queueStore().execute("q", EPOCH, List.of(StoreCalls.receive(1))));
             assertTrue(refusal.getMessage().contains("belong to the cluster def"), refusal.getMessage());
             StoreException away = failureOf(stores.queueStore().execute("q", EPOCH, List.of(new QueueOp.Claim())));

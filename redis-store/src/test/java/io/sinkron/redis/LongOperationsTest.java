@@ -20,9 +20,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Operations on many messages: no script does much, and whatever ends them half-way loses and doubles nothing. */
 class LongOperationsTest {
@@ -194,6 +197,59 @@ class LongOperationsTest {
             }
             assertTrue(cuts > 2 * operations.size(), "only " + cuts + " ends were tried");
         }
+    }
+
+    @Test
+    void aLongEnqueueThatEndsHalfWayIsStoredWhollyOrNotAtAll() throws Exception {
+        int messages = 100;
+        try (RedisProcess redis = RedisProcess.start();
+                TcpProxy proxy = new TcpProxy(redis);
+                RedisStores stores = RedisStores.connect(proxy.uri(), RedisOptions.DEFAULT)) {
+            QueueStore store = stores.queueStore();
+            List<Long> stored = new ArrayList<>();
+            for (int part = 1; part <= 4; part++) {
+                String queue = "q" + part;
+                untilDone(store, queue, new QueueOp.Claim(), StoreCalls.enqueue("first"));
+                proxy.cutAtScript(part, true);
+                StoreCalls.failureOf(store.execute(queue, EPOCH, List.of(enqueue(0, messages))));
+                proxy.endCut();
+                untilDone(store, queue, new QueueOp.Claim());
+                stored.add(ready(store, queue));
+                run(store, queue, StoreCalls.enqueue("between"), enqueue(0, messages));
+                assertEquals(messages + 2, ready(store, queue), "the dedup ids of lost parts don't count");
+                assertEquals(":0\r\n", redis.command("EXISTS", key(queue, "staged"), key(queue, "incoming")));
+            }
+            assertEquals(List.of(1L, 1L, 1L, messages + 1L), stored);
+        }
+    }
+
+    /** As after a failover to a replica that is behind. The store asks for the time before each script. */
+    @ParameterizedTest
+    @ValueSource(strings = {"staged", "incoming"})
+    void aLongEnqueueFailsIfRedisHasLostAPart(String lost) throws Exception {
+        try (RedisProcess redis = RedisProcess.start()) {
+            Supplier<String> clock = () -> {
+                redis.command("DEL", key(QUEUE, lost));
+                return "";
+            };
+            try (RedisStores stores = RedisStores.connect(
+                    redis.uri(), RedisOptions.DEFAULT, RedisStores.Parts.real().withClock(clock))) {
+                QueueStore store = stores.queueStore();
+                run(store, QUEUE, new QueueOp.Claim(), StoreCalls.enqueue("first"));
+                String failure = StoreCalls.failureOf(store.execute(QUEUE, EPOCH, List.of(enqueue(0, 100))))
+                        .getMessage();
+                assertTrue(failure.contains("lost the first parts"), failure);
+                assertEquals(1, ready(store, QUEUE));
+            }
+        }
+    }
+
+    private static String key(String queue, String suffix) {
+        return "sinkron:{" + queue + "}:" + suffix;
+    }
+
+    private static long ready(QueueStore store, String queue) throws Exception {
+        return ((QueueAnswer.Counted) run(store, queue, new QueueOp.Stats()).get(0)).ready();
     }
 
     /** The next owner finds each message once, in one place; none only if all were to go. */

@@ -140,7 +140,7 @@ class PrimaryMovesTest {
 
     @Test
     void aNewPrimaryWithAnotherClustersKeysIsNotUsed() throws Exception {
-        next.command("SET", "sinkron:cluster", "def 2");
+        next.command("SET", "sinkron:cluster", "def 3");
         try (RedisStores stores = connect(QUICK)) {
             await(stores.queueStore().belongsTo(0xabc));
             name.leadTo(next);

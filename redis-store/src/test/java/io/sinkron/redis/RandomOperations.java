@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /**
  * Operations drawn from numbers, so that a failing run shrinks by leaving numbers out. Few names, so that they meet each other; receipts and
@@ -25,6 +26,15 @@ final class RandomOperations {
     private final List<String> ids = new ArrayList<>();
     private Optional<QueueOp.Place> next = Optional.empty();
     private int nonces;
+    private final boolean isMostlyPlain;
+
+    /** The receipts of each receive that {@link #plain} hasn't acknowledged yet. */
+    private final List<List<String>> open = new ArrayList<>();
+
+    /** @param isMostlyPlain whether most operations pass plain messages through, as Redis does without its indexes */
+    RandomOperations(boolean isMostlyPlain) {
+        this.isMostlyPlain = isMostlyPlain;
+    }
 
     /** How long passes before the operation of this number. */
     static long pause(int number) {
@@ -41,6 +51,9 @@ final class RandomOperations {
 
     QueueOp operation(int number) {
         SplittableRandom random = new SplittableRandom(number);
+        if (isMostlyPlain && random.nextInt(6) > 0) {
+            return plain(random);
+        }
         int kind = random.nextInt(100);
         if (kind < 30) {
             return enqueue(random);
@@ -58,6 +71,30 @@ final class RandomOperations {
             return new QueueOp.ReturnConsumer(pick(random, CONSUMERS));
         }
         return rare(random, kind);
+    }
+
+    private QueueOp plain(SplittableRandom random) {
+        int size = 1 + random.nextInt(pick(random, List.of(1, 1, 4, 4, 150)));
+        int kind = random.nextInt(21);
+        if (kind < 7) {
+            return enqueue(
+                    random,
+                    Stream.generate(() -> NewMessage.of(body(random)))
+                            .limit(size)
+                            .toList());
+        } else if (kind < 13) {
+            return new QueueOp.Receive(size, visibility(random), pick(random, CONSUMERS), nonce());
+        } else if (kind < 18 && !open.isEmpty()) {
+            return new QueueOp.Ack(open.remove(random.nextInt(open.size())));
+        } else if (kind < 19 || ids.isEmpty()) {
+            return new QueueOp.Peek(MessageState.READY, random.nextBoolean() ? next : Optional.empty(), size);
+        } else if (kind < 20) {
+            return new QueueOp.Settle(List.of(nonce(nonces - random.nextInt(3))));
+        }
+        List<String> some = someOf(random, ids);
+        return random.nextBoolean()
+                ? new QueueOp.Reschedule(some.get(0), random.nextInt(3) * 700L - 1)
+                : new QueueOp.Redrive("b", size, 0, random.nextBoolean() ? List.of() : some);
     }
 
     private QueueOp rare(SplittableRandom random, int kind) {
@@ -92,7 +129,13 @@ final class RandomOperations {
     /** Learns receipts and ids. */
     void learn(QueueAnswer answer) {
         if (answer instanceof QueueAnswer.Received received) {
-            received.deliveries().forEach(d -> receipts.add(d.receipt()));
+            List<String> got = received.deliveries().stream()
+                    .map(QueueAnswer.Delivery::receipt)
+                    .toList();
+            receipts.addAll(got);
+            if (!got.isEmpty()) {
+                open.add(got);
+            }
         } else if (answer instanceof QueueAnswer.Enqueued enqueued) {
             enqueued.items().forEach(i -> ids.add(i.id()));
         } else if (answer instanceof QueueAnswer.Peeked page) {
@@ -111,13 +154,16 @@ final class RandomOperations {
 
     private QueueOp enqueue(SplittableRandom random) {
         List<NewMessage> messages = new ArrayList<>();
-        // Redis places more than 100 messages in later calls, and counts them in buckets of 256.
-        int count = random.nextInt(200) == 0
-                ? 90 + random.nextInt(250)
-                : 1 + random.nextInt(random.nextInt(4) == 0 ? 5 : 1);
+        // Redis takes long enqueues in parts, and counts messages in buckets of 256.
+        int count =
+                random.nextInt(60) == 0 ? 30 + random.nextInt(300) : 1 + random.nextInt(random.nextInt(4) == 0 ? 5 : 1);
         for (int i = count; i > 0; i--) {
             messages.add(message(random));
         }
+        return enqueue(random, messages);
+    }
+
+    private QueueOp enqueue(SplittableRandom random, List<NewMessage> messages) {
         Optional<QueueOp.Remember> remember = switch (random.nextInt(8)) {
             case 0 -> Optional.of(new QueueOp.Remember("key" + random.nextInt(3), random.nextInt(2) - 1));
             case 1, 2 -> Optional.of(QueueOp.Remember.BY_NONCE);
@@ -126,11 +172,16 @@ final class RandomOperations {
         return new QueueOp.Enqueue(messages, remember, random.nextInt(4) == 0 ? nonce(nonces) : nonce());
     }
 
-    private NewMessage message(SplittableRandom random) {
-        byte[] body = new byte[random.nextInt(12)];
+    /** Some are too long to be plain. */
+    private static Bytes body(SplittableRandom random) {
+        byte[] body = new byte[random.nextInt(500) == 0 ? 5_000 : random.nextInt(12)];
         random.nextBytes(body);
+        return Bytes.wrap(body);
+    }
+
+    private NewMessage message(SplittableRandom random) {
         return new NewMessage(
-                Bytes.wrap(body),
+                body(random),
                 random.nextInt(4) == 0 ? Map.of("ä", "\0☃", "b", "") : Map.of(),
                 random.nextInt(3) == 0 ? random.nextInt(10) : 4,
                 random.nextInt(4) == 0 ? random.nextLong(3_000) : 0,

@@ -32,8 +32,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Long queues cost Redis no more than short ones. No script holds it for more than 5 ms, on a queue of 200 000 messages in all states. What counts is the processor time of the thread that runs the scripts, and the
- * median of each operation's scripts: other work on the machine can make any one of them several times longer. {@link LongOperationsTest} counts the commands of a script. With
+ * Long queues cost Redis no more than short ones. No script holds it for more than 5 ms, on a queue of 200 000 messages in all states. What counts is the processor time of the thread that runs the scripts. Each operation is repeated, and
+ * the median of its slowest script counts: other work on the machine can make any one of them several times longer. {@link LongOperationsTest} counts the commands of a script. With
  * {@code -Dsinkron.redis.messages=N} the queue has N messages, and all times are printed.
  */
 @Tag("slow")
@@ -113,6 +113,7 @@ class RedisCostsTest {
             run(new QueueOp.Claim());
             run(new QueueOp.Configure(new QueueSettings(30_000, 16, Optional.of("dead"), 0, 0)));
             meter.begin(redis);
+            plain();
             measure("enqueue of 1 000", SIZE / BATCH, this::enqueue);
             look();
             deliver();
@@ -149,6 +150,25 @@ class RedisCostsTest {
 
     private static long usedMemory(RedisProcess redis) {
         return Long.parseLong(redis.command("INFO", "memory").replaceAll("(?s).*used_memory:([0-9]+).*", "$1"));
+    }
+
+    private void plain() throws Exception {
+        List<NewMessage> messages = Collections.nCopies(BATCH, NewMessage.of(Bytes.wrap(new byte[100])));
+        List<QueueAnswer> sent = new ArrayList<>();
+        measure(
+                "enqueue of 1 000 plain ones",
+                2 * REPEATS,
+                () -> sent.add(run(new QueueOp.Enqueue(messages, Optional.empty(), nonce()))));
+        measure("receive of 128 plain ones, and a sweep", REPEATS, () -> {
+            run(new QueueOp.Receive(128, 0, "consumer", nonce()));
+            run(new QueueOp.Sweep(1));
+        });
+        String last = ((QueueAnswer.Enqueued) sent.get(sent.size() - 1))
+                .items()
+                .get(0)
+                .id();
+        measure("cancel of a late plain one", 1, () -> run(new QueueOp.Reschedule(last, -1)));
+        run(new QueueOp.Purge());
     }
 
     private void look() throws Exception {
@@ -194,19 +214,25 @@ class RedisCostsTest {
     }
 
     private void measure(String what, int times, Work work) throws Exception {
-        meter.reset();
+        List<Long> slowest = new ArrayList<>();
+        int scripts = 0;
         for (int i = 0; i < times; i++) {
+            meter.reset();
             work.run();
+            List<Long> each = meter.sorted();
+            scripts += each.size();
+            // An operation that can't be repeated does the same work in each script.
+            slowest.addAll(times > 1 ? each.subList(each.size() - 1, each.size()) : each);
         }
-        List<Long> scripts = meter.sorted();
-        long median = scripts.get(scripts.size() / 2);
+        Collections.sort(slowest);
+        long median = slowest.get(slowest.size() / 2);
         report.add(String.format(
                 Locale.ROOT,
                 "| %s | %,d | %.1f ms | %.1f ms |",
                 what,
-                scripts.size(),
+                scripts,
                 median / 1e6,
-                scripts.get(scripts.size() - 1) / 1e6));
+                slowest.get(slowest.size() - 1) / 1e6));
         if (median > MOST_NANOS) {
             tooLong.add(what);
         }

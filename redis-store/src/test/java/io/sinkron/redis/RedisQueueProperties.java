@@ -64,31 +64,37 @@ class RedisQueueProperties {
                 .withSizeDistribution(RandomDistribution.uniform());
     }
 
-    @Property(tries = 200, seed = "-1852616774738717239")
+    @Property(tries = 400, seed = "-1852616774738717239")
     void redisAnswersAsTheReferenceDoes(
-            @ForAll("numbers") List<Integer> numbers, @ForAll @IntRange(min = 1, max = 12) int batchSize)
+            @ForAll("numbers") List<Integer> numbers,
+            @ForAll @IntRange(min = 1, max = 12) int batchSize,
+            @ForAll boolean isMostlyPlain)
             throws Exception {
-        compare(whole, numbers, batchSize);
+        compare(whole, numbers, batchSize, new RandomOperations(isMostlyPlain));
     }
 
-    @Property(tries = 40, seed = "1")
+    @Property(tries = 80, seed = "1")
     void howOperationsArePutIntoScriptCallsMakesNoDifference(
-            @ForAll("numbers") List<Integer> numbers, @ForAll @IntRange(min = 1, max = 12) int batchSize)
+            @ForAll("numbers") List<Integer> numbers,
+            @ForAll @IntRange(min = 1, max = 12) int batchSize,
+            @ForAll boolean isMostlyPlain)
             throws Exception {
-        compare(cut, numbers, batchSize);
+        compare(cut, numbers, batchSize, new RandomOperations(isMostlyPlain));
     }
 
-    @Property(tries = 60, seed = "1")
+    @Property(tries = 100, seed = "1")
     void operationsThatAreDoneInPartsAreAnsweredAsAWhole(
-            @ForAll("numbers") List<Integer> numbers, @ForAll @IntRange(min = 1, max = 12) int batchSize)
+            @ForAll("numbers") List<Integer> numbers,
+            @ForAll @IntRange(min = 1, max = 12) int batchSize,
+            @ForAll boolean isMostlyPlain)
             throws Exception {
-        compare(parts, numbers, batchSize);
+        compare(parts, numbers, batchSize, new RandomOperations(isMostlyPlain));
     }
 
-    private static void compare(RedisStores redis, List<Integer> numbers, int batchSize) throws Exception {
+    private static void compare(RedisStores redis, List<Integer> numbers, int batchSize, RandomOperations random)
+            throws Exception {
         String queue = "property-" + UUID.randomUUID();
         QueueTables reference = new QueueTables();
-        RandomOperations random = new RandomOperations();
         long epoch = 7;
         both(redis, reference, queue, epoch, List.of(new QueueOp.Claim()));
         for (int from = 0; from < numbers.size(); from += batchSize) {
@@ -127,8 +133,18 @@ class RedisQueueProperties {
                 .toCompletableFuture()
                 .get(10, TimeUnit.SECONDS);
         for (int i = 0; i < operations.size(); i++) {
-            assertEquals(expected.get(i), answers.get(i), operations.get(i).toString());
+            assertEquals(allowed(expected.get(i), answers.get(i)), answers.get(i), operations.get(i)::toString);
         }
         return answers;
+    }
+
+    /** A receive may name an earlier time than the next due one, but none that has come. */
+    private static QueueAnswer allowed(QueueAnswer expected, QueueAnswer given) {
+        return expected instanceof QueueAnswer.Received exact
+                        && given instanceof QueueAnswer.Received received
+                        && received.nextDueMillis() > 0
+                        && received.nextDueMillis() < exact.nextDueMillis()
+                ? new QueueAnswer.Received(exact.deliveries(), received.nextDueMillis(), exact.movesPending())
+                : expected;
     }
 }

@@ -12,12 +12,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
+import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueStore;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -140,11 +143,11 @@ class RedisQueueStoreTest {
 
     @Test
     void theShorterStateOfAnEarlierBuildIsRead() throws Exception {
-        run(mine.queueStore(), "q", new QueueOp.Claim(), enqueue("x"));
-        String meta = prefix + ":{q}:meta";
-        String state = SharedRedis.process().command("HGET", meta, "state");
-        SharedRedis.process()
-                .command("HSET", meta, "state", state.substring("$28\r\n".length(), "$28\r\n".length() + 24));
+        NewMessage indexed = new NewMessage(Bytes.utf8("x"), Map.of(), 5, 0, 0, Optional.empty(), Optional.empty());
+        QueueOp enqueue = new QueueOp.Enqueue(List.of(indexed), Optional.empty(), StoreCalls.nonce());
+        run(mine.queueStore(), "q", new QueueOp.Claim(), enqueue);
+        String shorten = "redis.call('HSET', KEYS[1], 'state', redis.call('HGET', KEYS[1], 'state'):sub(1, 28))";
+        SharedRedis.process().command("EVAL", shorten, "1", prefix + ":{q}:meta");
         assertEquals(1, await(mine.queueStore().list("", 10)).size());
         assertEquals(
                 List.of("x"), bodies(run(mine.queueStore(), "q", receive(1)).get(0)));

@@ -34,9 +34,11 @@ class RepliesFuzzTest {
                 .with(NewMessage.class, NewMessage.of(Bytes.utf8("body")))
                 .of(QueueOp.class);
         List<Object> replies = List.of(
-                List.of(ascii("E"), bytes(ascii("1"), KEY, new byte[] {16}, TAG)),
+                bytes(ascii("E1"), KEY, new byte[] {16}, TAG),
+                bytes(ascii("r"), new byte[8], ascii("0"), new byte[16], stored(), stored()),
+                List.of(1L, ascii("d"), -1L, ascii("SINKRON 0 error")),
                 List.of(ascii("R"), 1L, ascii("0"), 5L, List.of(KEY, stored(), 1L), -1L),
-                List.of(ascii("A"), ascii("1")),
+                ascii("A1"),
                 List.of(ascii("N"), ascii("1"), ascii("0"), ascii("1")),
                 List.of(ascii("W"), 1L, 2L, ascii("0"), -1L),
                 List.of(ascii("P"), List.of(KEY, stored(), 1L, 2L), List.of(KEY, leaving()), 1L),
@@ -61,7 +63,7 @@ class RepliesFuzzTest {
                 List.of(ascii("V"), 1L, ascii("2"), ascii("1")),
                 List.of(ascii("e"), ascii("7")),
                 List.of(ascii("f"), 7L),
-                List.of(ascii("u")));
+                ascii("u"));
         List<byte[]> samples = new ArrayList<>();
         for (Object reply : replies) {
             for (int i = 0; i < operations.size(); i++) {
@@ -79,6 +81,9 @@ class RepliesFuzzTest {
                     int number = in.hasRemaining() ? in.get() & 0xFF : 0;
                     QueueOp operation = (QueueOp) operations.get(number % operations.size());
                     Object reply = read(in, 0);
+                    if (reply instanceof List<?> list) {
+                        QueueCalls.byQueue(new ArrayList<>(list));
+                    }
                     QueueReplies.isOutOfMemory(reply);
                     QueueAnswer answer = reader.read(operation, reply, null);
                     QueueReplies.nextPosition(operation, reply, answer);

@@ -28,7 +28,8 @@ import java.util.Set;
 
 /**
  * One queue of the replicated store. This class defines the meaning of each {@link QueueOp}: every other
- * {@link io.sinkron.spi.QueueStore} must give the same answers to the same operations at the same times.
+ * {@link io.sinkron.spi.QueueStore} must give the same answers to the same operations at the same times. Only
+ * {@code Received.nextDueMillis} may be earlier there.
  *
  * <p><b>Epochs.</b> {@code Claim} with an epoch at or above the stored one stores it and answers
  * {@code Claimed(epoch)}; with a lower one it answers {@code StaleEpoch(stored)}. Every other operation, including reads,

@@ -97,10 +97,12 @@ local function touch(now, limit)
   return isSpent(touched) and limit - touched or 0
 end
 
-local NEVER = math.huge
+local function firstDue()
+  return min(first(FLIGHT) or NEVER, first(DELAYED) or NEVER, first(EXPIRY) or NEVER)
+end
 
 local function nextDue(now)
-  local due = min(first(FLIGHT) or NEVER, first(DELAYED) or NEVER, first(EXPIRY) or NEVER)
+  local due = min(firstDue(), open > 0 and openDue or NEVER)
   return due == NEVER and -1 or max(0, due - now)
 end
 
@@ -108,13 +110,10 @@ end
 local function takeReady(room, now)
   local expiry = first(EXPIRY)
   if not expiry or expiry > now then
-    local popped = write('ZPOPMIN', READY, text(min(room, CHUNK)))
-    local keys = {}
-    for i = 1, #popped, 2 do
-      keys[#keys + 1] = popped[i]
-    end
-    return keys
+    indexFirst(min(room, CHUNK))
+    return addKeys(write('ZPOPMIN', READY, text(min(room, CHUNK))), {})
   end
+  indexFirst(1)
   local k = call('ZRANGE', READY, 0, 0)[1]
   local m = k and load(k)
   if not k or m and isExpired(m, now) then
@@ -145,7 +144,7 @@ local function deliver(k, message, record, receive, untilMillis, reply, times, d
   local size = #times
   times[size + 1], times[size + 2] = untilMillis, k
   deliveries[size + 1] = k
-  deliveries[size + 2] = pack(WIDE_DELIVERY, number, failures, priority, expires, #claim, claim, #group, group, #consumer, consumer, SPACE)
+  deliveries[size + 2] = pack(DELIVERY, number, failures, priority, expires, #claim, claim, #group, group, #consumer, consumer) .. SPACE
   if group ~= '' then
     local state = groupOf(group)
     state.offered, state.inFlight = '', state.inFlight + 1
@@ -228,6 +227,7 @@ end
 
 -- A receipt is the message's key and the claim of its delivery. '1' (removed) or '0' (stale) for each.
 local function ack(receipts)
+  indexOpen(receipts)
   local keys, mask, seen = {}, {}, {}
   for i = 1, #receipts do
     keys[i] = sub(receipts[i], 1, 12)
@@ -235,18 +235,18 @@ local function ack(receipts)
   local records = readAll(DELIVERIES, keys)
   local gone, consumers = {}, {}
   for i = 1, #receipts do
-    local k, isOpen, _, priority, expires, claim, group, consumer = keys[i], false
+    local k, isValid, _, priority, expires, claim, group, consumer = keys[i], false
     if records[i] and not seen[k] then
       _, _, priority, expires, claim, group, consumer = unpackStruct(DELIVERY, records[i])
-      isOpen = claim == sub(receipts[i], 13)
+      isValid = claim == sub(receipts[i], 13)
     end
-    mask[i] = isOpen and '1' or '0'
+    mask[i] = isValid and '1' or '0'
     spent = spent + MESSAGE_COST
-    if isOpen then
+    if isValid then
       seen[k], acked = true, acked + 1
       if group == '' then
         gone[#gone + 1] = k
-        count(k, -1)
+        count(tonumber(k, 16), -1)
         if consumer ~= '' then
           consumers[#consumers + 1] = prefixOf(consumer) .. k
         end
@@ -270,14 +270,15 @@ local function ack(receipts)
   return table.concat(mask)
 end
 
--- Does something with each delivery that is open now; '1' or '0' (stale) for each receipt.
-local function eachOpen(receipts, now, act)
+-- Does something with each delivery that hasn't ended by now; '1' or '0' (stale) for each receipt.
+local function eachValid(receipts, now, act)
+  indexOpen(receipts)
   local mask = {}
   for i = 1, #receipts do
     local k = sub(receipts[i], 1, 12)
     local m = load(k)
-    local isOpen = m and m.claim ~= '' and m.claim == sub(receipts[i], 13)
-    local due = isOpen and tonumber(call('ZSCORE', FLIGHT, k) or nil)
+    local isValid = m and m.claim ~= '' and m.claim == sub(receipts[i], 13)
+    local due = isValid and tonumber(call('ZSCORE', FLIGHT, k) or nil)
     mask[i] = due and now < due and '1' or '0'
     if mask[i] == '1' then
       act(k, m)
@@ -287,7 +288,7 @@ local function eachOpen(receipts, now, act)
 end
 
 local function nack(delay, isDead, reason, receipts, now)
-  local mask = eachOpen(receipts, now, function(k, m)
+  local mask = eachValid(receipts, now, function(k, m)
     if delay == -1 then
       m.deliveries = max(0, m.deliveries - 1)
       giveBack(k, m, now, 0, '')
@@ -302,10 +303,10 @@ local function nack(delay, isDead, reason, receipts, now)
 end
 
 local function extend(visibilityMillis, receipts, now)
-  return { 'A', eachOpen(receipts, now, function(k)
+  return 'A' .. eachValid(receipts, now, function(k)
     takeTime(FLIGHT, k)
     putTime(FLIGHT, now + visibilityMillis, k)
-  end) }
+  end)
 end
 
 -- The last value of the reply is '1' if there may be more.
@@ -358,7 +359,7 @@ READ.A = function()
     local mask, behind = ack(receipts), 0
     local answers = {}
     for i = 1, #ends do
-      answers[i] = { 'A', sub(mask, behind + 1, ends[i]) }
+      answers[i] = 'A' .. sub(mask, behind + 1, ends[i])
       behind = ends[i]
     end
     return unpack(answers)

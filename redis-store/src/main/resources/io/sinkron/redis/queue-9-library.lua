@@ -1,6 +1,4 @@
-return run
-end -- of define(), which begins the library: while it is loaded, it has no access to anything that the parts use
-
+-- define() has the other parts, and is called later: while the library is loaded, it has no access to anything that they use.
 local defined
 
 local function runDefined(keys, arguments, hasNoMemory)

@@ -5,7 +5,7 @@ local function sweep(limit, now)
   pruneDedups(now, max(0, limit))
   pruneRequests(now, max(0, limit))
   local rest = touch(now, limit)
-  return { 'W', paused and 0 or call('ZCARD', READY), nextDue(now), hasMoves(), rest > 0 and rest or -1 }
+  return { 'W', paused and 0 or call('ZCARD', READY) + runSize, nextDue(now), hasMoves(), rest > 0 and rest or -1 }
 end
 
 -- Shows the values of keys from an offset on, as many as the budget allows; where to go on, -1 if all were shown.
@@ -50,9 +50,11 @@ local function peek(state, rank, number, limit)
   local keys, dues, leaving, isMoving = {}, {}, {}, state == 'D' and rank >= MOVING
   if state == 'R' then
     local from = rank < 0 and '-inf' or '(' .. text(rank * PLACE + number)
-    mergeByPlace(
+    local indexed = mergeByPlace(
       call('ZRANGEBYSCORE', READY, from, '+inf', 'WITHSCORES', 'LIMIT', 0, limit + 1),
-      call('ZRANGEBYSCORE', HELD, from, '+inf', 'WITHSCORES', 'LIMIT', 0, limit + 1), limit + 1, keys)
+      call('ZRANGEBYSCORE', HELD, from, '+inf', 'WITHSCORES', 'LIMIT', 0, limit + 1), limit + 1)
+    local behind = (rank - 9 + PLAIN_PRIORITY) * PLACE + number -- the place as a sequence of the run
+    addKeys(mergeByPlace(indexed, runFrom(rank < 0 and runFirst or max(runFirst, behind + 1), limit + 1), limit + 1), keys)
   elseif not isMoving then
     local found = timesBehind(state == 'D' and DELAYED or FLIGHT, rank, number, limit + 1)
     for i = 1, #found, 2 do
@@ -102,7 +104,7 @@ local function stats(now)
   end
   local leaving = call('HLEN', MOVES)
   return {
-    'T', call('ZCARD', READY) + call('ZCARD', HELD), call('ZCARD', DELAYED) + leaving, leaving, call('ZCARD', FLIGHT), dead, sequence,
+    'T', call('ZCARD', READY) + call('ZCARD', HELD) + runSize, call('ZCARD', DELAYED) + leaving, leaving, call('ZCARD', FLIGHT), dead, sequence,
     acked, age, paused and 1 or 0, visibility, maxDeliveries, maxLength, retention, deadLetter
   }
 end
@@ -115,21 +117,22 @@ end
 
 local function drop()
   clearContents()
-  write('UNLINK', DEDUPS, DEDUP_AGES, REQUESTS, MOVES, MOVE_ORDER, MOVE_LANES, INCOMING)
-  forgetSettings()
+  write('UNLINK', DEDUPS, DEDUP_AGES, REQUESTS, MOVES, MOVE_ORDER, MOVE_LANES, INCOMING, STAGED)
+  forget()
   moves = nil
-  return { 'd' }
+  return 'd'
 end
 
 -- The first ready messages by place, those that are held back included, that were stored no later than the one with that sequence.
 local function readyThrough(through, limit)
+  indexRun(min(limit, through - runFirst + 1))
   local keys = {}
   for priority = 9, 0, -1 do
     local room, from = limit - #keys, (9 - priority) * PLACE
     if room > 0 then
-      mergeByPlace(
+      addKeys(mergeByPlace(
         call('ZRANGEBYSCORE', READY, from, from + through, 'WITHSCORES', 'LIMIT', 0, room),
-        call('ZRANGEBYSCORE', HELD, from, from + through, 'WITHSCORES', 'LIMIT', 0, room), limit, keys)
+        call('ZRANGEBYSCORE', HELD, from, from + through, 'WITHSCORES', 'LIMIT', 0, room), room), keys)
     end
   end
   return keys
@@ -145,7 +148,7 @@ local function sendAway(keys, to)
       removeGhost(k)
     else
       local priority, _, expires, _, group = unpackStruct(MESSAGE, message)
-      count(k, -1)
+      count(tonumber(k, 16), -1)
       if expires > 0 then
         expiring[#expiring + 1] = k
       end
@@ -242,7 +245,7 @@ local function forgetMoves(ids)
       end
     end
   end
-  return { 'd' }
+  return 'd'
 end
 
 -- Gives a message that isn't in flight another time; removes it for a delay of -1. The reply says whether it was there.
@@ -272,7 +275,7 @@ end
 
 READ.Y = function()
   local delay, ids = number(), list()
-  return function(now) return reschedule(ids[1], delay, now) end
+  return function(now) return indexIds(ids) and reschedule(ids[1], delay, now) end
 end
 
 READ.W = function()
@@ -301,13 +304,13 @@ READ.H = function()
   local value = argument() == '1'
   return function()
     paused, hasChanged = value, true
-    return { 'd' }
+    return 'd'
   end
 end
 
 READ.V = function()
   local to, most, through, ids = argument(), number(), number(), list()
-  return function() return redrive(to, most, through, ids) end
+  return function() return indexIds(ids) and redrive(to, most, through, ids) end
 end
 
 READ.M = function()
@@ -319,5 +322,3 @@ READ.F = function()
   local ids = list()
   return function() return forgetMoves(ids) end
 end
-
-READS.P, READS.T, READS.M = true, true, true

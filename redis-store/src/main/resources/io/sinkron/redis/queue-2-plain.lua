@@ -1,0 +1,286 @@
+-- Plain messages: short, of the default priority, without group, delay or expiry. Most messages are plain, and they pass a queue without an entry in any index.
+--
+-- The run is a range of sequences whose messages are ready, plain and were never delivered: `runSize` of them, from `runFirst` on.
+-- A message that is taken from the run has an open delivery: a field of META, named by its receipt, with its end and its consumer. There are `open` of them, and
+-- none ends before `openDue`. `opened` has the fields that aren't written yet. `isBare` is 1 if all indexes are known to be empty.
+--
+-- Each function in PLAIN does the next operation, with those of its kind that follow, or returns false and changes nothing. Then part 7 does the operation,
+-- after it has put what the operation needs into the indexes.
+
+local PLAIN = {}
+
+local PLAIN_PRIORITY = 4   -- as NewMessage.DEFAULT_PRIORITY
+local PLAIN_BYTES = 4096   -- so that messages can be taken before their size is known
+local MOST_IN_RUN = 100000 -- cancelling the last message of a run indexes all of them, and the queue waits meanwhile
+local MOST_OPEN = 128      -- one call can index all of them
+local MOST_AT_ONCE = 128   -- messages that are enqueued together; as QueueArguments.PART_WEIGHT
+
+-- How a plain message without a dedup id begins when it comes (NEW, and no group), and where the part begins that is stored.
+local PLAIN_START, PLAIN_STORED = '\4\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0', 22
+
+-- Where a stored message (MESSAGE) has the length of its id tag.
+local TAG_AT = 18
+
+-- Whether the run can take so many messages, from that sequence on.
+local function fitsRun(from, size)
+  return runSize == 0 or runFirst + runSize == from and runSize + size <= MOST_IN_RUN
+end
+
+local function extendRun(from, size)
+  runFirst, runSize = from - runSize, runSize + size
+end
+
+local HOUR = 3600000  -- ms that the nonce of a request is kept
+local PRUNE_EACH = 64 -- enqueued messages between two searches for expired requests; sweeps search as well
+local SWEEP = 256     -- as QueueTable.RECEIVE_SWEEP_LIMIT
+
+-- The size of a random sample of requests. There is no index of their ages, because most are settled soon.
+local DRAWN = 32
+
+local function pruneRequests(now, limit)
+  local looked, old = 0, DRAWN
+  while looked < limit and old > DRAWN / 4 do
+    local drawn, over = call('HRANDFIELD', PREFIX .. 'requests', math.min(DRAWN, limit - looked), 'WITHVALUES'), {}
+    for i = 1, #drawn, 2 do
+      if now - unpackStruct('>i8', drawn[i + 1]) >= DAY then
+        over[#over + 1] = drawn[i]
+      end
+    end
+    if #over > 0 then
+      spent = spent + #over / 4
+      write('HDEL', PREFIX .. 'requests', unpack(over))
+    end
+    looked, old = looked + DRAWN, #over
+  end
+end
+
+-- What is remembered of a request. Its key: '+' and the idempotency key, or '#' and the request's nonce. Of a nonce's day all but an hour is over already.
+local function memoryOf(key, fingerprint, items, now)
+  return pack('>i8', byte(key) == 35 and now + HOUR - DAY or now) .. fingerprint .. items .. SPACE
+end
+
+-- Writes keys and memories of requests in turn, whose messages came behind that sequence.
+local function remember(memories, behind, now)
+  if floor(sequence / PRUNE_EACH) > floor(behind / PRUNE_EACH) then
+    pruneRequests(now, SWEEP)
+  end
+  for from = 1, #memories, CHUNK do
+    write('HSET', PREFIX .. 'requests', unpack(memories, from, math.min(from + CHUNK - 1, #memories)))
+  end
+end
+
+-- The arguments of an enqueue: 'E', id tag, key, fingerprint, whether there are dedup ids, how many messages there are, and those.
+-- Returns where the enqueues of plain messages end, how many messages they have, and their different keys.
+local function plainEnqueues()
+  local arguments, behind, total, keys, keyed = ARGUMENTS, at, 0, { false }, 0
+  while behind <= last and arguments[behind] == 'E' do
+    local key, size = arguments[behind + 2], arguments[behind + 5] + 0
+    if size == 0 or total + size > MOST_AT_ONCE or keys[key] then
+      break
+    end
+    for i = behind + 6, behind + 5 + size do
+      if #arguments[i] > PLAIN_BYTES or sub(arguments[i], 1, #PLAIN_START) ~= PLAIN_START then
+        return behind, total, keys, keyed
+      end
+    end
+    behind, total = behind + 6 + size, total + size
+    if key ~= '' then
+      keyed = keyed + 1
+      keys[keyed] = key
+      if behind <= last then
+        keys[key] = true
+      end
+    end
+  end
+  return behind, total, keys, keyed
+end
+
+function PLAIN.E(now)
+  if isFull or retention > 0 then
+    return false
+  end
+  local behind, total, keys, keyed = plainEnqueues()
+  if total == 0 or not fitsRun(sequence + 1, total) then
+    return false
+  end
+  if maxLength > 0 and call('HLEN', PREFIX .. 'body') + call('HLEN', PREFIX .. 'moves') + total > maxLength then
+    return false
+  end
+  local known = keyed > 0 and call('HMGET', PREFIX .. 'requests', unpack(keys, 1, keyed))
+  for i = 1, keyed do
+    if known[i] then
+      return false
+    end
+  end
+  local arguments, head, before = ARGUMENTS, pack('>BI8I8', PLAIN_PRIORITY, now, 0), sequence
+  local bodies, memories, placed, kept = { false, false }, { false, false }, 0, 0
+  while at < behind do
+    local key, size = arguments[at + 2], arguments[at + 5] + 0
+    local tag, first = char(#arguments[at + 1]) .. arguments[at + 1], placed + 1
+    for i = at + 6, at + 5 + size do
+      placed = placed + 1
+      bodies[2 * placed - 1], bodies[2 * placed] = format('%012x', before + placed), head .. tag .. sub(arguments[i], PLAIN_STORED)
+    end
+    local items = '0' .. bodies[2 * first - 1] .. tag
+    if size > 1 then
+      local each = {}
+      for i = 1, size do
+        each[i] = bodies[2 * (first + i) - 3]
+      end
+      items = '0' .. concat(each, tag .. '0') .. tag
+    end
+    if key ~= '' then
+      memories[kept + 1], memories[kept + 2] = key, memoryOf(key, arguments[at + 3], items, now)
+      kept = kept + 2
+    end
+    reply('E' .. items)
+    at = at + 6 + size
+  end
+  write('HSET', PREFIX .. 'body', unpack(bodies))
+  sequence, spent = before + total, spent + 1.5 * total
+  extendRun(before + 1, total)
+  for number = before + 1, sequence do
+    count(number, 1)
+  end
+  if kept > 0 then
+    remember(memories, before, now)
+  end
+  return true
+end
+
+-- Does receives from the run, if READY is empty. Their arguments: 'R', most messages, visibility, consumer, nonce, due messages to touch.
+-- `due` is the first time in the indexes. A reply: 'r', next due, whether there are moves, when the deliveries end, the first sequence, the messages.
+local function receivePlain(now, due, moves)
+  due = open > 0 and openDue < due and openDue or due
+  if paused or due <= now then
+    return false
+  end
+  local arguments, behind, total = ARGUMENTS, at, 0
+  while behind <= last and arguments[behind] == 'R' and behind - at < 6 * MOST_OPEN do
+    local wanted = total + arguments[behind + 1]
+    wanted = wanted < runSize and wanted or runSize
+    if open + wanted > MOST_OPEN then
+      break
+    end
+    behind, total = behind + 6, wanted
+  end
+  if behind == at then
+    return false
+  end
+  local keys, messages = { false }, NONE
+  if total > 0 then
+    for i = 1, total do
+      keys[i] = format('%012x', runFirst + i - 1)
+    end
+    messages = call('HMGET', PREFIX .. 'body', unpack(keys))
+    for i = 1, total do
+      if not messages[i] or #messages[i] < TAG_AT then -- another client has changed keys
+        return false
+      end
+    end
+    opened = opened or { false, false }
+  end
+  local taken, size = 0, opened and opened[1] and #opened or 0
+  while at < behind do
+    local itsVisibility, nonce, upTo = arguments[at + 2] + 0, arguments[at + 4], taken + arguments[at + 1]
+    local ends = now + (itsVisibility > 0 and itsVisibility or visibility)
+    upTo = upTo < total and upTo or total
+    if upTo > taken then
+      local delivery = pack('>I8', ends) .. arguments[at + 3]
+      for i = taken + 1, upTo do
+        opened[size + 1], opened[size + 2] = keys[i] .. sub(messages[i], TAG_AT, TAG_AT + byte(messages[i], TAG_AT)) .. nonce, delivery
+        size = size + 2
+      end
+      openDue = open > 0 and openDue < ends and openDue or ends
+      open, due = open + upTo - taken, ends < due and ends or due
+    end
+    local content = upTo == taken + 1 and messages[upTo] or concat(messages, '', taken + 1, upTo)
+    reply(pack('>c1i8c1I8I8', 'r', due == NEVER and -1 or due - now, moves, ends, runFirst + taken) .. content)
+    at, taken, spent = at + 6, upTo, spent + 0.5 + (upTo - taken) + #content / 1000
+  end
+  runFirst, runSize = runFirst + total, runSize - total
+  return true
+end
+
+function PLAIN.R(now)
+  return isBare == 1 and receivePlain(now, NEVER, '0')
+end
+
+local function saveOpened()
+  if opened then
+    write('HSET', META, unpack(opened))
+    opened = nil
+  end
+end
+
+-- The arguments of an ack: 'A', how many receipts there are, and those. Returns where the acks end whose receipts all differ, and the receipts.
+local function distinctAcks()
+  local arguments, behind, receipts, total, seen = ARGUMENTS, at, {}, 0, {}
+  while behind <= last and arguments[behind] == 'A' and total + arguments[behind + 1] <= open do
+    local size = arguments[behind + 1] + 0
+    for i = 1, size do
+      local receipt = arguments[behind + 1 + i]
+      if seen[receipt] then
+        return behind, receipts, total
+      end
+      seen[receipt], receipts[total + i] = true, receipt
+    end
+    behind, total = behind + 2 + size, total + size
+  end
+  return behind, receipts, total
+end
+
+local function acknowledged(key)
+  open, acked, spent = open - 1, acked + 1, spent + 1
+  count(tonumber(key, 16), -1)
+  return key
+end
+
+function PLAIN.A()
+  if open == 0 then
+    return false
+  end
+  saveOpened()
+  if at + 2 == last and ARGUMENTS[at + 1] == '1' then -- a single receipt needs no look before its removal
+    if write('HDEL', META, ARGUMENTS[last]) == 0 then
+      return false
+    end
+    write('HDEL', PREFIX .. 'body', acknowledged(sub(ARGUMENTS[last], 1, 12)))
+    reply('A1')
+    at = last + 1
+    return true
+  end
+  local behind, receipts, total = distinctAcks()
+  if total == 0 then
+    return false
+  end
+  local keys = call('HMGET', META, unpack(receipts, 1, total))
+  for i = 1, total do
+    if not keys[i] then
+      return false
+    end
+  end
+  write('HDEL', META, unpack(receipts, 1, total))
+  for i = 1, total do
+    keys[i] = acknowledged(sub(receipts[i], 1, 12))
+  end
+  write('HDEL', PREFIX .. 'body', unpack(keys))
+  while at < behind do
+    local size = ARGUMENTS[at + 1] + 0
+    reply(size == 1 and 'A1' or 'A' .. string.rep('1', size))
+    at = at + 2 + size
+  end
+  return true
+end
+
+-- Forgets requests. The arguments: 'Z', how many keys there are, and those.
+function PLAIN.Z()
+  local size = ARGUMENTS[at + 1] + 0
+  if size == 0 or size > CHUNK then
+    return false
+  end
+  write('HDEL', PREFIX .. 'requests', unpack(ARGUMENTS, at + 2, at + 1 + size))
+  reply('d')
+  at, spent = at + 2 + size, spent + size / 4
+  return true
+end

@@ -1,0 +1,332 @@
+-- How messages come in.
+
+-- Forgets dedup ids that are older than a day.
+local function pruneDedups(now, limit)
+  local over = call('ZRANGEBYSCORE', DEDUP_AGES, '-inf', now - DAY, 'LIMIT', 0, limit)
+  writeAll('HDEL', DEDUPS, over)
+  writeAll('ZREM', DEDUP_AGES, over)
+end
+
+-- A message as it comes: priority, delay, ttl, dedup id ('' for none, else '+' and the id). The rest is stored unchanged: group, content.
+local NEW = '>BI8I8I4c0'
+
+-- An enqueue is stored wholly or not at all, and no script takes long. So a long one comes in parts, whose messages gather in INCOMING and don't count until the
+-- last part. Then the next calls place them, and no other operation begins before. What is known of an enqueue whose messages wait to be placed: its time,
+-- the retention then, how many of them are delayed (count.lua reads these), and the id tag.
+local WAITING = '>I8I8I4'
+
+-- Returns the list with two more values. Most of the lists below stay NONE.
+local function plus(list, score, value)
+  if list == NONE then
+    return { score, value }
+  end
+  local size = #list
+  list[size + 1], list[size + 2] = score, value
+  return list
+end
+
+-- Puts stored messages where they belong: keys and messages in turn. Their id tags are one for all, or in a table by key. How many of them are delayed.
+local function place(coming, tags, now, retained)
+  local bodies, ready, held, delayed, expiring = NONE, NONE, NONE, NONE, NONE
+  local members, dedups, ages, grouped = NONE, NONE, NONE, {}
+  local hasOneTag = type(tags) == 'string'
+  for i = 1, #coming, 2 do
+    local k, m = coming[i], coming[i + 1]
+    local tag = hasOneTag and tags or tags[k]
+    local priority, delay, ttl, dedup, at = unpackStruct(NEW, m)
+    local group = unpackStruct('>I4c0', m, at)
+    local life = (ttl == 0 or retained ~= 0 and retained < ttl) and retained or ttl
+    local expires = life == 0 and 0 or now + life
+    bodies = plus(bodies, k, pack('>BI8I8B', priority, now, expires, #tag) .. tag .. sub(m, at))
+    local number = tonumber(k, 16)
+    count(number, 1)
+    if delay > 0 then
+      delayed = plus(delayed, now + delay, k)
+    elseif group == '' and priority == PLAIN_PRIORITY and expires == 0 and #m <= PLAIN_BYTES and fitsRun(number, 1) then
+      extendRun(number, 1)
+    elseif group == '' then
+      ready = plus(ready, placeOf(k, priority), k)
+    else
+      held = plus(held, placeOf(k, priority), k)
+    end
+    if expires > 0 then
+      expiring = plus(expiring, expires, k)
+    end
+    if group ~= '' then
+      members = plus(members, '0', prefixOf(group) .. (9 - priority) .. k)
+      grouped[#grouped + 1] = group
+    end
+    if dedup ~= '' then
+      dedups = plus(dedups, sub(dedup, 2), pack('>i8', now) .. k .. char(#tag) .. tag)
+      ages = plus(ages, text(now), sub(dedup, 2))
+    end
+    spent = spent + MESSAGE_COST + (group ~= '' and MESSAGE_COST or 0)
+  end
+  writeAll('HSET', BODY, bodies)
+  writeAll('ZADD', READY, ready)
+  writeAll('ZADD', HELD, held)
+  writeAll('ZADD', MEMBERS, members)
+  writeAll('HSET', DEDUPS, dedups)
+  writeAll('ZADD', DEDUP_AGES, ages)
+  putTimes(DELAYED, delayed)
+  putTimes(EXPIRY, expiring)
+  offerAll(grouped)
+  return #delayed / 2
+end
+
+-- Places messages that wait in INCOMING, as many as the budget allows; whether none is left, and something of the budget.
+local function placeIncoming()
+  local now, retained, delayed, at = unpackStruct(WAITING, incoming)
+  local tag = sub(incoming, at)
+  local placed, some = 0, FIRST_MESSAGES
+  while incoming ~= '' do
+    if isSpent(placed) then
+      return false
+    end
+    local before = spent
+    local coming = write('RPOP', INCOMING, 2 * min(some, CHUNK / 2)) or {}
+    delayed = delayed - place(coming, tag, now, retained)
+    placed = placed + #coming / 2
+    hasChanged = true
+    incoming = #coming < 2 * min(some, CHUNK / 2) and '' or pack(WAITING, now, retained, delayed) .. tag
+    some = affordable(max(1, #coming / 2), before)
+  end
+  return placed == 0 or spent < budget / 2
+end
+
+-- The dedup ids of a request's messages, '' for none, and what was stored for them less than a day ago, or is in the hash `staged`: key, length of the id
+-- tag, id tag.
+local function dedupsOf(request, now, staged)
+  if not request.hasDedups then
+    return NONE, NONE
+  end
+  local messages = request.messages
+  pruneDedups(now, 2 * #messages)
+  local ids, names, stored = {}, {}, {}
+  for i = 1, #messages do
+    local _, _, _, dedup = unpackStruct(NEW, messages[i])
+    ids[i] = dedup
+    if dedup ~= '' then
+      names[#names + 1] = sub(dedup, 2)
+    end
+  end
+  local entries = readAll(DEDUPS, names)
+  for i = 1, #names do
+    if entries[i] and now - unpackStruct('>i8', entries[i]) < DAY then
+      stored['+' .. names[i]] = sub(entries[i], 9)
+    end
+  end
+  entries = staged and readAll(staged, ids) or NONE
+  for i = 1, #entries do
+    stored[ids[i]] = entries[i] or stored[ids[i]]
+  end
+  return ids, stored
+end
+
+-- A request has a tag, messages, whether they have dedup ids, a fingerprint of 8 bytes, and a key: '' for none, else as memoryOf() has it.
+-- Returns the reply to one that isn't stored whatever its messages are. `memory` is what REQUESTS has for its key.
+local function decided(request, memory, now)
+  if memory and now - unpackStruct('>i8', memory) < DAY then
+    return sub(memory, 9, 16) == request.fingerprint and 'E' .. sub(memory, 17) or 'i'
+  end
+  return isFull and { 'o', call('HLEN', BODY) }
+end
+
+-- Gives a request's new messages the sequences behind one, and adds their keys and themselves to `coming`. `ids` and `stored` are from dedupsOf().
+-- Returns the last sequence and the answer's items: whether there before, key, length of the id tag, id tag.
+local function numbered(request, ids, stored, behind, coming)
+  local items, idTail = {}, char(#request.tag) .. request.tag
+  for i = 1, #request.messages do
+    local id = ids[i] or ''
+    local first = id ~= '' and stored[id]
+    if first then
+      items[i] = '1' .. first
+    else
+      behind = behind + 1
+      local k = format('%012x', behind)
+      items[i] = '0' .. k .. idTail
+      coming[#coming + 1] = k
+      coming[#coming + 1] = request.messages[i]
+      if id ~= '' then
+        stored[id] = k .. idTail
+      end
+    end
+  end
+  spent = spent + #items
+  return behind, table.concat(items)
+end
+
+local function isTooLong(more)
+  return maxLength > 0 and call('HLEN', BODY) + call('HLEN', MOVES) + more > maxLength
+end
+
+-- Decides on one enqueue, and adds what it stores to the messages that come, and to the requests that are remembered.
+local function enqueue(request, known, coming, tags, now)
+  local refusal = decided(request, known[request.key], now)
+  if refusal then
+    return refusal
+  end
+  local size, ids, stored = #coming, dedupsOf(request, now)
+  local behind, items = numbered(request, ids, stored, sequence, coming)
+  if behind > sequence and isTooLong(#coming / 2) then
+    for i = #coming, size + 1, -1 do
+      coming[i] = nil
+    end
+    return { 'f', maxLength }
+  end
+  for i = size + 1, #coming, 2 do
+    tags[coming[i]] = request.tag
+  end
+  exists, mark, sequence = true, now, behind
+  if request.key ~= '' then
+    known[request.key], request.isNew = memoryOf(request.key, request.fingerprint, items, now), true
+  end
+  return 'E' .. items
+end
+
+-- Does enqueues that follow each other: their messages are written together. One that has dedup ids is alone.
+local function enqueueAll(requests, now)
+  local keys, known, answers, coming, tags, before = {}, {}, {}, {}, {}, sequence
+  for i = 1, #requests do
+    if requests[i].key ~= '' then
+      keys[#keys + 1] = requests[i].key
+    end
+  end
+  local entries = readAll(REQUESTS, keys)
+  for i = 1, #keys do
+    known[keys[i]] = entries[i]
+  end
+  for i = 1, #requests do
+    answers[i] = enqueue(requests[i], known, coming, tags, now)
+  end
+  place(coming, tags, now, retention)
+  local remembered = {}
+  for i = 1, #requests do
+    local request = requests[i]
+    if request.isNew then
+      local size = #remembered
+      remembered[size + 1], remembered[size + 2] = request.key, known[request.key]
+    end
+  end
+  if #remembered > 0 then
+    spent = spent + #remembered / 4
+    remember(remembered, before, now)
+  end
+  return unpack(answers)
+end
+
+-- STAGED has the dedup ids of the parts so far, and 'parts': how many messages they had, the queue's sequence, how many messages are new, how many of
+-- those are delayed, the id tag, the answer's items.
+local PARTS = '>I4I8I4I4Bc0'
+
+-- Returns how many messages of the earlier parts are new, how many of those are delayed, and the items.
+local function earlierParts(request, offset)
+  if offset == 0 then
+    return 0, 0, ''
+  end
+  local parts = weighed(call('HGET', STAGED, 'parts'))
+  if parts then
+    local size, itsSequence, fresh, delayed, tag, itemsAt = unpackStruct(PARTS, parts)
+    if size == offset and itsSequence == sequence and tag == request.tag and call('LLEN', INCOMING) == 2 * fresh then
+      return fresh, delayed, sub(parts, itemsAt)
+    end
+  end
+  error('Redis has lost the first parts of a long enqueue', 0)
+end
+
+-- Takes the messages of a long enqueue from an offset on. Unless they are the last ones, the reply says where to go on.
+local function enqueuePart(request, offset, isLast, now)
+  local refusal = decided(request, offset == 0 and request.key ~= '' and weighed(call('HGET', REQUESTS, request.key)), now)
+  if refusal or offset == 0 then
+    write('UNLINK', INCOMING, STAGED)
+  end
+  if refusal then
+    return refusal
+  end
+  local fresh, delayed, earlier = earlierParts(request, offset)
+  local ids, stored = dedupsOf(request, now, STAGED)
+  local coming, staged = {}, {}
+  local behind, items = numbered(request, ids, stored, sequence + fresh, coming)
+  for i = 2, #coming, 2 do
+    local _, delay, _, dedup = unpackStruct(NEW, coming[i])
+    delayed = delayed + (delay > 0 and 1 or 0)
+    if dedup ~= '' then
+      staged[#staged + 1], staged[#staged + 2] = dedup, stored[dedup]
+    end
+  end
+  writeAll('LPUSH', INCOMING, coming)
+  fresh, items, offset = behind - sequence, earlier .. items, offset + #request.messages
+  if not isLast then
+    staged[#staged + 1], staged[#staged + 2] = 'parts', pack(PARTS, offset, sequence, fresh, delayed, #request.tag, request.tag) .. items
+    writeAll('HSET', STAGED, staged)
+    write('PEXPIRE', STAGED, HOUR) -- the caller may never go on
+    write('PEXPIRE', INCOMING, HOUR)
+    return { 'L', offset }
+  end
+  write('UNLINK', STAGED)
+  if fresh > 0 and isTooLong(fresh) then
+    write('UNLINK', INCOMING)
+    return { 'f', maxLength }
+  end
+  exists, mark, sequence = true, now, behind
+  if fresh > 0 then
+    write('PERSIST', INCOMING)
+    incoming, hasChanged = pack(WAITING, now, retention, delayed) .. request.tag, true
+  end
+  if request.key ~= '' then
+    remember({ request.key, memoryOf(request.key, request.fingerprint, items, now) }, behind - fresh, now)
+  end
+  return 'E' .. items
+end
+
+-- Forgets requests by their names there.
+local function settle(names)
+  writeAll('HDEL', REQUESTS, names)
+  return 'd'
+end
+
+READ.S = function()
+  local v, d, l, r, q = number(), number(), number(), number(), argument()
+  return function(now)
+    exists, hasChanged, mark = true, true, now
+    visibility, maxDeliveries, maxLength, retention, deadLetter = v, d, l, r, q
+    graveyard = q ~= '' and q or graveyard
+    return 's'
+  end
+end
+
+-- The most messages of consecutive enqueues that are done together.
+local MERGED = 40
+
+local function readRequest()
+  local tag, key, fingerprint, hasDedups, messages = argument(), argument(), argument(), argument() == '1', list()
+  return { tag = tag, key = key, fingerprint = fingerprint, hasDedups = hasDedups, messages = messages }
+end
+
+READ.E = function()
+  local requests, total, hasMore = {}, 0, true
+  while hasMore do
+    local request = readRequest()
+    requests[#requests + 1], total = request, total + #request.messages
+    hasMore = not request.hasDedups and at < last and ARGUMENTS[at] == 'E' and ARGUMENTS[at + 4] == '0' and total + ARGUMENTS[at + 5] <= MERGED
+    at = hasMore and at + 1 or at
+  end
+  return function(now) return enqueueAll(requests, now) end, #requests
+end
+
+READ.L = function()
+  local request, offset, isLast = readRequest(), number(), argument() == '1'
+  return function(now) return enqueuePart(request, offset, isLast, now) end
+end
+
+READ.Z = function()
+  local names = list()
+  return function() return settle(names) end
+end
+
+-- For what is done before any operation: placing what is incoming.
+READ.I = function()
+  return function()
+    return 'd'
+  end
+end
