@@ -19,7 +19,7 @@ final class QueueArguments {
     /** The most that the messages of one script call's enqueue weigh. A message that needs only one index weighs 1. */
     private static final int PART_WEIGHT = 128;
 
-    /** The weight of a message with a delay, a time to live, a dedup id or a group. */
+    /** The weight of any other message. */
     private static final int HEAVY = 4;
 
     private final long epoch;
@@ -138,7 +138,8 @@ final class QueueArguments {
         List<NewMessage> part = op.messages().subList(from, endOfPart(op.messages(), from));
         boolean isWhole = part.size() == op.messages().size();
         code(isWhole ? 'E' : 'L');
-        add(MessageNames.tag(epoch, op.nonce().array()));
+        byte[] tag = MessageNames.tag(epoch, op.nonce().array());
+        add(tag);
         if (op.remember().filter(QueueOp.Remember::isByNonce).isPresent()) {
             add(byNonce(op.nonce()));
         } else {
@@ -148,12 +149,14 @@ final class QueueArguments {
                 .map(r -> ByteBuffer.allocate(8).putLong(r.fingerprint()).array())
                 .orElse(NONE));
         boolean hasDedups = false;
+        boolean isPlain = isWhole;
         for (NewMessage message : part) {
             hasDedups |= message.dedupId().isPresent();
+            isPlain &= StoredMessage.isPlain(message);
         }
-        flag(hasDedups).number(part.size());
+        text(isPlain ? "p" : hasDedups ? "d" : "").number(part.size());
         for (NewMessage message : part) {
-            add(StoredMessage.incoming(message));
+            add(isPlain ? StoredMessage.plain(tag, message) : StoredMessage.incoming(message));
         }
         if (!isWhole) {
             isCut = from + part.size() < op.messages().size();
@@ -164,12 +167,7 @@ final class QueueArguments {
     private static int endOfPart(List<NewMessage> messages, int from) {
         int weight = 0;
         for (int i = from; i < messages.size(); i++) {
-            NewMessage message = messages.get(i);
-            boolean isHeavy = message.delayMillis() > 0
-                    || message.ttlMillis() > 0
-                    || message.dedupId().isPresent()
-                    || message.group().isPresent();
-            weight += isHeavy ? HEAVY : 1;
+            weight += StoredMessage.isSimple(messages.get(i)) ? 1 : HEAVY;
             if (weight > PART_WEIGHT) {
                 return i;
             }

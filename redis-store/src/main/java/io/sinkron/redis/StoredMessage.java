@@ -25,7 +25,36 @@ record StoredMessage(
         Map<String, String> headers,
         Bytes body) {
 
-    /** A message as the script takes it: its {@code NEW} format; what follows on the dedup id is stored as it is. */
+    /** The most bytes of a plain message. */
+    private static final int PLAIN_BYTES = 4_096;
+
+    /** Whether a message needs one index at most: it has no delay, time to live, dedup id or group. */
+    static boolean isSimple(NewMessage message) {
+        return message.delayMillis() == 0
+                && message.ttlMillis() == 0
+                && message.dedupId().isEmpty()
+                && message.group().isEmpty();
+    }
+
+    /** Whether the script can store a message without looking at it. */
+    static boolean isPlain(NewMessage message) {
+        return isSimple(message)
+                && message.priority() == NewMessage.DEFAULT_PRIORITY
+                && message.sizeBytes() <= PLAIN_BYTES;
+    }
+
+    /** A plain message as it is stored, from its id tag on. */
+    static byte[] plain(byte[] tag, NewMessage message) {
+        byte[] content = content(message);
+        return ByteBuffer.allocate(5 + tag.length + content.length)
+                .put((byte) tag.length)
+                .put(tag)
+                .putInt(0)
+                .put(content)
+                .array();
+    }
+
+    /** Any message as the script takes it: its {@code NEW} format; what follows on the dedup id is stored as it is. */
     static byte[] incoming(NewMessage message) {
         byte[] dedup = QueueArguments.optionalText(message.dedupId());
         byte[] group = QueueArguments.optionalText(message.group());

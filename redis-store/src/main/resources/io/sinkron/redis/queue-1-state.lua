@@ -86,7 +86,7 @@ local function count(itsSequence, change)
   local bucket = floor(itsSequence / BUCKET)
   if bucket == newest then
     inNewest = inNewest + change
-  else
+  elseif change ~= 0 then
     buckets = buckets or {}
     buckets[bucket] = (buckets[bucket] or 0) + change
   end

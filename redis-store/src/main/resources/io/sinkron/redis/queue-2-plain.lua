@@ -10,13 +10,10 @@
 local PLAIN = {}
 
 local PLAIN_PRIORITY = 4   -- as NewMessage.DEFAULT_PRIORITY
-local PLAIN_BYTES = 4096   -- so that messages can be taken before their size is known
+local PLAIN_BYTES = 4096   -- as StoredMessage.PLAIN_BYTES; so messages can be taken before their size is known
 local MOST_IN_RUN = 100000 -- cancelling the last message of a run indexes all of them, and the queue waits meanwhile
 local MOST_OPEN = 128      -- one call can index all of them
 local MOST_AT_ONCE = 128   -- messages that are enqueued together; as QueueArguments.PART_WEIGHT
-
--- How a plain message without a dedup id begins when it comes (NEW, and no group), and where the part begins that is stored.
-local PLAIN_START, PLAIN_STORED = '\4\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0', 22
 
 -- Where a stored message (MESSAGE) has the length of its id tag.
 local TAG_AT = 18
@@ -69,19 +66,15 @@ local function remember(memories, behind, now)
   end
 end
 
--- The arguments of an enqueue: 'E', id tag, key, fingerprint, whether there are dedup ids, how many messages there are, and those.
+-- The arguments of an enqueue: 'E', id tag, key, fingerprint, kind, how many messages there are, and those. The kind is 'd' if there are dedup ids,
+-- 'p' if all messages are plain, else ''. Those of the kind 'p' come as they are stored, from their id tag on.
 -- Returns where the enqueues of plain messages end, how many messages they have, and their different keys.
 local function plainEnqueues()
   local arguments, behind, total, keys, keyed = ARGUMENTS, at, 0, { false }, 0
-  while behind <= last and arguments[behind] == 'E' do
+  while behind <= last and arguments[behind] == 'E' and arguments[behind + 4] == 'p' do
     local key, size = arguments[behind + 2], arguments[behind + 5] + 0
     if size == 0 or total + size > MOST_AT_ONCE or keys[key] then
       break
-    end
-    for i = behind + 6, behind + 5 + size do
-      if #arguments[i] > PLAIN_BYTES or sub(arguments[i], 1, #PLAIN_START) ~= PLAIN_START then
-        return behind, total, keys, keyed
-      end
     end
     behind, total = behind + 6 + size, total + size
     if key ~= '' then
@@ -116,32 +109,28 @@ function PLAIN.E(now)
   local bodies, memories, placed, kept = { false, false }, { false, false }, 0, 0
   while at < behind do
     local key, size = arguments[at + 2], arguments[at + 5] + 0
-    local tag, first = char(#arguments[at + 1]) .. arguments[at + 1], placed + 1
-    for i = at + 6, at + 5 + size do
-      placed = placed + 1
-      bodies[2 * placed - 1], bodies[2 * placed] = format('%012x', before + placed), head .. tag .. sub(arguments[i], PLAIN_STORED)
-    end
-    local items = '0' .. bodies[2 * first - 1] .. tag
-    if size > 1 then
-      local each = {}
-      for i = 1, size do
-        each[i] = bodies[2 * (first + i) - 3]
+    local tag, itsKeys = char(#arguments[at + 1]) .. arguments[at + 1], size > 1 and {}
+    for i = 1, size do
+      local k = format('%012x', before + placed + i)
+      bodies[2 * (placed + i) - 1], bodies[2 * (placed + i)] = k, head .. arguments[at + 5 + i]
+      if itsKeys then
+        itsKeys[i] = k
       end
-      items = '0' .. concat(each, tag .. '0') .. tag
     end
+    local items = '0' .. (itsKeys and concat(itsKeys, tag .. '0') or bodies[2 * placed + 1]) .. tag
     if key ~= '' then
       memories[kept + 1], memories[kept + 2] = key, memoryOf(key, arguments[at + 3], items, now)
       kept = kept + 2
     end
     reply('E' .. items)
-    at = at + 6 + size
+    at, placed = at + 6 + size, placed + size
   end
   write('HSET', PREFIX .. 'body', unpack(bodies))
-  sequence, spent = before + total, spent + 1.5 * total
+  sequence, spent = before + total, spent + total
   extendRun(before + 1, total)
-  for number = before + 1, sequence do
-    count(number, 1)
-  end
+  local inLast = math.min(total, sequence % BUCKET + 1) -- they lie in two buckets at most
+  count(sequence, inLast)
+  count(before + 1, total - inLast)
   if kept > 0 then
     remember(memories, before, now)
   end
@@ -194,9 +183,16 @@ local function receivePlain(now, due, moves)
       openDue = open > 0 and openDue < ends and openDue or ends
       open, due = open + upTo - taken, ends < due and ends or due
     end
-    local content = upTo == taken + 1 and messages[upTo] or concat(messages, '', taken + 1, upTo)
-    reply(pack('>c1i8c1I8I8', 'r', due == NEVER and -1 or due - now, moves, ends, runFirst + taken) .. content)
-    at, taken, spent = at + 6, upTo, spent + 0.5 + (upTo - taken) + #content / 1000
+    local answer = pack('>c1i8c1I8I8', 'r', due == NEVER and -1 or due - now, moves, ends, runFirst + taken)
+    if upTo > taken then
+      answer = answer .. messages[taken + 1]
+    end
+    if upTo > taken + 1 then
+      messages[taken + 1] = answer
+      answer = concat(messages, '', taken + 1, upTo)
+    end
+    reply(answer)
+    at, taken, spent = at + 6, upTo, spent + (1 + upTo - taken) / 2 + #answer / 1000
   end
   runFirst, runSize = runFirst + total, runSize - total
   return true
@@ -231,7 +227,7 @@ local function distinctAcks()
 end
 
 local function acknowledged(key)
-  open, acked, spent = open - 1, acked + 1, spent + 1
+  open, acked, spent = open - 1, acked + 1, spent + 0.5
   count(tonumber(key, 16), -1)
   return key
 end

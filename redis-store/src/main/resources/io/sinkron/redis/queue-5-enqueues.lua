@@ -299,8 +299,14 @@ end
 local MERGED = 40
 
 local function readRequest()
-  local tag, key, fingerprint, hasDedups, messages = argument(), argument(), argument(), argument() == '1', list()
-  return { tag = tag, key = key, fingerprint = fingerprint, hasDedups = hasDedups, messages = messages }
+  local tag, key, fingerprint, kind, messages = argument(), argument(), argument(), argument(), list()
+  if kind == 'p' then
+    local start = pack(NEW, PLAIN_PRIORITY, 0, 0, 0, '')
+    for i = 1, #messages do
+      messages[i] = start .. sub(messages[i], #tag + 2)
+    end
+  end
+  return { tag = tag, key = key, fingerprint = fingerprint, hasDedups = kind == 'd', messages = messages }
 end
 
 READ.E = function()
@@ -308,7 +314,7 @@ READ.E = function()
   while hasMore do
     local request = readRequest()
     requests[#requests + 1], total = request, total + #request.messages
-    hasMore = not request.hasDedups and at < last and ARGUMENTS[at] == 'E' and ARGUMENTS[at + 4] == '0' and total + ARGUMENTS[at + 5] <= MERGED
+    hasMore = not request.hasDedups and at < last and ARGUMENTS[at] == 'E' and ARGUMENTS[at + 4] ~= 'd' and total + ARGUMENTS[at + 5] <= MERGED
     at = hasMore and at + 1 or at
   end
   return function(now) return enqueueAll(requests, now) end, #requests

@@ -5,19 +5,22 @@ local clock     -- the store's time in ms
 local indexed   -- what defineIndexed() returns, once an operation has needed it
 local isIndexed -- whether an operation of this queue has
 
--- Whether the next operation belongs to another call: the budget is spent (the last one may be unfinished), or won't do for its messages.
-local function isEnough()
+-- Whether the next operation is an enqueue whose messages the rest of the budget can't index.
+local function isTooMuch()
   local code = ARGUMENTS[at]
-  return spent >= budget or (code == 'E' or code == 'L') and spent + 3 * ARGUMENTS[at + 5] > budget
+  return (code == 'E' or code == 'L') and spent + 3 * ARGUMENTS[at + 5] > budget
 end
 
+-- Does the first operation, and further ones while the budget lasts. The last one may be unfinished.
 local function operateAll()
   local before = replied
-  while at <= last and (replied == before or not isEnough()) do
+  while at <= last and (replied == before or spent < budget) do
     local now = exists and mark > clock and mark or clock
     local plain = exists and epoch == myEpoch and incoming == '' and PLAIN[ARGUMENTS[at]]
     if plain and plain(now) then
       mark = now
+    elseif replied > before and isTooMuch() then
+      return
     else
       if not isIndexed then
         indexed, isIndexed = indexed or defineIndexed(), true
