@@ -17,7 +17,6 @@ import io.sinkron.machine.lock.LockRecord.WaitImage;
 import io.sinkron.machine.lock.LockTable.LockReader;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -80,10 +79,12 @@ final class LockModel {
         Hold firstHold;
         Hold lastHold;
         int holds;
-        /** Its places by the lock's name, in order of arrival; null until it waits. */
+        /** Its place if it has exactly one, as most owners that wait. */
+        Wait onlyPlace;
+        /** Its places by the lock's name, in order of arrival; null unless it has several. */
         private LinkedHashMap<String, Wait> places;
-        /** Used by {@link WaitForGraph}; null unless the present search has reached this owner. */
-        Visit visit;
+        /** Its position among the owners that {@link WaitForGraph} has reached, if it is among them. */
+        int reachedAt;
 
         Owner(String name, Session session) {
             this.name = name;
@@ -101,46 +102,56 @@ final class LockModel {
         /** Returns the rank of its oldest hold or place. */
         private long oldest() {
             long hold = firstHold == null ? Long.MAX_VALUE : firstHold.order;
-            return placeCount() == 0
-                    ? hold
-                    : Math.min(hold, places.values().iterator().next().order);
+            return placeCount() == 0 ? hold : Math.min(hold, places().iterator().next().order);
         }
 
         int placeCount() {
-            return places == null ? 0 : places.size();
+            if (places != null) {
+                return places.size();
+            }
+            return onlyPlace == null ? 0 : 1;
         }
 
         /** Returns its place in this lock's queue, or null. */
         Wait place(Lock lock) {
-            return places == null ? null : places.get(lock.name);
+            if (places != null) {
+                return places.get(lock.name);
+            }
+            return onlyPlace != null && onlyPlace.lock.name.equals(lock.name) ? onlyPlace : null;
         }
 
         Collection<Wait> places() {
-            return places == null ? Collections.emptyList() : places.values();
+            if (places != null) {
+                return places.values();
+            }
+            return onlyPlace == null ? List.of() : List.of(onlyPlace);
         }
 
         /** Sets the owner's place in a lock. A replaced place keeps its rank. */
         void setPlace(Wait wait) {
+            if (places == null && (onlyPlace == null || place(wait.lock) != null)) {
+                onlyPlace = wait;
+                return;
+            }
             if (places == null) {
                 places = new LinkedHashMap<>(4);
+                places.put(onlyPlace.lock.name, onlyPlace);
+                onlyPlace = null;
             }
             places.put(wait.lock.name, wait);
         }
 
+        /** Removes one of its places. */
         void removePlace(Wait wait) {
-            places.remove(wait.lock.name);
-            if (places.isEmpty()) {
-                places = null;
+            onlyPlace = null;
+            if (places != null) {
+                places.remove(wait.lock.name);
+                if (places.size() == 1) {
+                    onlyPlace = places.values().iterator().next();
+                    places = null;
+                }
             }
         }
-    }
-
-    /** How a search for a cycle reached an owner. */
-    static final class Visit {
-        /** The wait that leads to the owner. */
-        Wait by;
-        /** The mode in which the owner blocks that wait. */
-        LockMode mode;
     }
 
     /** A lock that is held, waited for, or still within its minimum hold time. */

@@ -2,15 +2,14 @@ package io.sinkron.machine.lock;
 
 import io.sinkron.lock.CycleStep;
 import io.sinkron.lock.LockMode;
+import io.sinkron.lock.LockOwner;
 import io.sinkron.machine.lock.LockModel.Hold;
 import io.sinkron.machine.lock.LockModel.Lock;
 import io.sinkron.machine.lock.LockModel.Owner;
 import io.sinkron.machine.lock.LockModel.Request;
-import io.sinkron.machine.lock.LockModel.Visit;
 import io.sinkron.machine.lock.LockModel.Wait;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 
 /**
@@ -39,10 +38,17 @@ final class WaitForGraph {
     /** How many holds of the requester are checked to find out cheaply that no owner waits for it. */
     private static final int HOLDS_SCANNED = 32;
 
-    /** Owners in the order in which they were reached; those from {@link #next} on are still to be visited. */
-    private final ArrayList<Owner> reached = new ArrayList<>();
+    private static final int FIRST_CAPACITY = 16;
 
-    private int next;
+    /**
+     * The owners in the order in which they were reached, with the wait that leads to each and the mode in which the
+     * owner blocks that wait. The target is the last one, if it is found.
+     */
+    private Owner[] reached = new Owner[FIRST_CAPACITY];
+
+    private Wait[] reachedBy = new Wait[FIRST_CAPACITY];
+    private LockMode[] blocksIn = new LockMode[FIRST_CAPACITY];
+    private int size;
     private long search;
     private Owner target;
     private long steps;
@@ -99,32 +105,34 @@ final class WaitForGraph {
         search++;
         target = from;
         boolean found = reachFrom(places);
-        while (!found && next < reached.size()) {
-            found = reachFrom(reached.get(next++).places());
+        for (int next = 0; !found && next < size; next++) {
+            Owner owner = reached[next];
+            found = owner.onlyPlace != null ? reachFrom(owner.onlyPlace) : reachFrom(owner.places());
         }
-        List<CycleStep> cycle = found ? cycleBackTo(from) : List.of();
+        List<CycleStep> cycle = found ? cycle() : List.of();
         forget();
         return cycle;
     }
 
     /** Clears the search, so that a remaining owner doesn't keep dropped ones in memory. */
     private void forget() {
-        for (Owner owner : reached) {
-            owner.visit = null;
-        }
-        target.visit = null;
+        Arrays.fill(reached, 0, size, null);
+        Arrays.fill(reachedBy, 0, size, null);
         target = null;
-        reached.clear();
-        next = 0;
+        size = 0;
     }
 
     private boolean reachFrom(Collection<Wait> places) {
         for (Wait place : places) {
-            if (!place.isCovered && (reachHolders(place) || !place.isUpgrade && reachAhead(place))) {
+            if (reachFrom(place)) {
                 return true;
             }
         }
         return false;
+    }
+
+    private boolean reachFrom(Wait place) {
+        return !place.isCovered && (reachHolders(place) || !place.isUpgrade && reachAhead(place));
     }
 
     private boolean reachHolders(Wait place) {
@@ -173,35 +181,38 @@ final class WaitForGraph {
 
     private boolean reach(Owner owner, Wait by, LockMode mode) {
         steps++;
-        if (owner != target && owner.visit != null) {
+        if (owner.reachedAt < size && reached[owner.reachedAt] == owner) {
             return false;
         }
-        Visit visit = visit(owner);
-        visit.by = by;
-        visit.mode = mode;
-        if (owner == target) {
-            return true;
+        if (size == reached.length) {
+            reached = Arrays.copyOf(reached, 2 * size);
+            reachedBy = Arrays.copyOf(reachedBy, 2 * size);
+            blocksIn = Arrays.copyOf(blocksIn, 2 * size);
         }
-        reached.add(owner);
-        return false;
+        owner.reachedAt = size++;
+        reached[owner.reachedAt] = owner;
+        reachedBy[owner.reachedAt] = by;
+        blocksIn[owner.reachedAt] = mode;
+        return owner == target;
     }
 
-    private static Visit visit(Owner owner) {
-        if (owner.visit == null) {
-            owner.visit = new Visit();
-        }
-        return owner.visit;
-    }
-
-    private static List<CycleStep> cycleBackTo(Owner requester) {
-        List<CycleStep> cycle = new ArrayList<>();
-        Owner to = requester;
+    /** Follows the waits back from the target, and returns them in their order. */
+    private List<CycleStep> cycle() {
+        CycleStep[] cycle = new CycleStep[size];
+        int first = size;
+        Owner to = target;
+        LockOwner holder = to.id();
         do {
-            Wait by = to.visit.by;
-            cycle.add(new CycleStep(by.owner.id(), by.request.label, by.lock.name, by.mode, to.id(), to.visit.mode));
-            to = by.owner;
-        } while (to != requester);
-        Collections.reverse(cycle);
-        return cycle;
+            CycleStep step = stepTo(to, holder);
+            cycle[--first] = step;
+            to = reachedBy[to.reachedAt].owner;
+            holder = step.owner();
+        } while (to != target);
+        return List.of(Arrays.copyOfRange(cycle, first, size));
+    }
+
+    private CycleStep stepTo(Owner to, LockOwner holder) {
+        Wait by = reachedBy[to.reachedAt];
+        return new CycleStep(by.owner.id(), by.request.label, by.lock.name, by.mode, holder, blocksIn[to.reachedAt]);
     }
 }
