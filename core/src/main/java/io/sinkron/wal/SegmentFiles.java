@@ -26,6 +26,10 @@ final class SegmentFiles {
     private static final int DIGITS = 10;
     private static final int MIN_STEP_BYTES = 64 * 1024;
     private static final int STEPS_PER_SEGMENT = 16;
+
+    /** Writes of the log wait for a step, on all nodes at the same entry. So steps are short while they keep up. */
+    private static final int SHORT_STEP_BYTES = 256 * 1024;
+
     private static final int PIECE_BYTES = 1 << 20;
 
     private final Disk disk;
@@ -109,7 +113,8 @@ final class SegmentFiles {
             return;
         }
         try {
-            grow(Math.max(MIN_STEP_BYTES, segmentBytes / STEPS_PER_SEGMENT));
+            long longest = Math.max(MIN_STEP_BYTES, segmentBytes / STEPS_PER_SEGMENT);
+            grow((int) Math.min(longest, Math.max(SHORT_STEP_BYTES, 2L * currentFillBytes - grownBytes)));
             growing.force();
         } catch (IOException e) {
             abandon(e);
