@@ -16,10 +16,10 @@ import io.sinkron.machine.raft.RaftMessage.Proposals;
 import io.sinkron.node.NodeOptions.NodeLimits;
 import io.sinkron.node.Proposer.Pending.Purpose;
 import io.sinkron.wire.CommandWire;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,7 +42,7 @@ final class Proposer {
     private final Window<Pending> open = new Window<>(1);
     private final Map<Long, Pending> waiting = new HashMap<>();
     private final Map<Long, Pending> acquiresByCall = new HashMap<>();
-    private final LinkedHashMap<Long, CommandId> endedAcquires = new LinkedHashMap<>();
+    private final EndedAcquires endedAcquires;
     private final Timers<Pending> deadlines = new Timers<>();
     private final Timers<Pending> waitEnds = new Timers<>();
     private final List<Bytes> outbound = new ArrayList<>();
@@ -55,6 +55,7 @@ final class Proposer {
         this.self = self;
         this.incarnation = incarnation;
         this.limits = limits;
+        this.endedAcquires = new EndedAcquires(limits.openCalls());
         this.nextResendNanos = now + limits.resendNanos();
     }
 
@@ -267,7 +268,8 @@ final class Proposer {
     Optional<CommandId> cancel(long call) {
         Pending pending = acquiresByCall.get(call);
         if (pending == null) {
-            return Optional.ofNullable(endedAcquires.remove(call));
+            long sequence = endedAcquires.remove(call);
+            return sequence == 0 ? Optional.empty() : Optional.of(new CommandId(self, incarnation, sequence));
         }
         if (pending.isCancelling) {
             return Optional.empty();
@@ -314,15 +316,66 @@ final class Proposer {
             open.remove(pending.id.sequence());
         }
         if (pending.purpose instanceof Purpose.ClientCall call && acquiresByCall.remove(call.call()) != null) {
-            endedAcquires.put(call.call(), pending.id);
-            if (endedAcquires.size() > limits.openCalls()) {
-                endedAcquires.remove(endedAcquires.keySet().iterator().next());
-            }
+            endedAcquires.add(call.call(), pending.id.sequence());
         }
     }
 
     private static boolean isLeaderOnly(Pending pending) {
         return pending.purpose instanceof Purpose.Housekeeping duty && duty.leaderOnly();
+    }
+
+    /**
+     * The call and the command's sequence of the acquires that ended last. They are kept in blocks of numbers: as
+     * objects, they would be most of what a garbage collection has to copy.
+     */
+    static final class EndedAcquires {
+        private static final int BLOCK = 1_024;
+
+        private final ArrayDeque<Block> blocks = new ArrayDeque<>();
+        private final int maxBlocks;
+
+        /** Acquires end roughly in the order of their calls, so a search skips most blocks by their range of calls. */
+        private static final class Block {
+            final long[] calls = new long[BLOCK];
+            final long[] sequences = new long[BLOCK];
+            int size;
+            long lowest = Long.MAX_VALUE;
+            long highest = Long.MIN_VALUE;
+        }
+
+        /** @param kept how many acquires are kept at least */
+        EndedAcquires(int kept) {
+            this.maxBlocks = kept / BLOCK + 2;
+        }
+
+        void add(long call, long sequence) {
+            if (blocks.isEmpty() || blocks.getLast().size == BLOCK) {
+                if (blocks.size() == maxBlocks) {
+                    blocks.removeFirst();
+                }
+                blocks.add(new Block());
+            }
+            Block last = blocks.getLast();
+            last.calls[last.size] = call;
+            last.sequences[last.size++] = sequence;
+            last.lowest = Math.min(last.lowest, call);
+            last.highest = Math.max(last.highest, call);
+        }
+
+        /** Forgets a call and returns its sequence; 0 if it is unknown. */
+        long remove(long call) {
+            for (Block block : blocks) {
+                int size = block.lowest <= call && call <= block.highest ? block.size : 0;
+                for (int i = 0; i < size; i++) {
+                    if (block.calls[i] == call) {
+                        long sequence = block.sequences[i];
+                        block.sequences[i] = 0;
+                        return sequence;
+                    }
+                }
+            }
+            return 0;
+        }
     }
 
     /** A command of this node that has not been answered yet. Mutable; lives inside {@link Proposer}. */

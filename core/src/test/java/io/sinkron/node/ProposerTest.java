@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.Test;
 
 class ProposerTest {
@@ -165,6 +166,24 @@ class ProposerTest {
         proposer.answered(new CommandId(SELF, 1, 1));
         assertEquals(Optional.of(new CommandId(SELF, 1, 1)), proposer.cancel(1));
         assertEquals(Optional.empty(), proposer.cancel(1));
+    }
+
+    @Test
+    void theAcquiresThatEndedLastAreKeptInAnyOrderAndEarlierOnesAreForgotten() {
+        int kept = 3_000;
+        Proposer.EndedAcquires ended = new Proposer.EndedAcquires(kept);
+        LongUnaryOperator callOf = sequence -> sequence % 100 == 0 ? sequence / 100 : 1_000 + sequence;
+        for (long sequence = 1; sequence <= 10_000; sequence++) {
+            ended.add(callOf.applyAsLong(sequence), sequence);
+            if (sequence >= kept) {
+                long oldest = sequence - kept + 1;
+                assertEquals(oldest, ended.remove(callOf.applyAsLong(oldest)));
+            }
+        }
+        for (long sequence = 10_001; sequence <= 20_000; sequence++) {
+            ended.add(callOf.applyAsLong(sequence), sequence);
+        }
+        assertEquals(0, ended.remove(callOf.applyAsLong(10_000)));
     }
 
     @Test

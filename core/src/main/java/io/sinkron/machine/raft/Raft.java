@@ -388,7 +388,7 @@ public final class Raft {
                 done,
                 state.fetches().takeAsked(),
                 state.takeNewConfiguration());
-        state.trimWindow();
+        state.trimWindow(leadership.isPresent() ? leadership.get().lowestNeeded() : Long.MAX_VALUE);
         return effects;
     }
 

@@ -122,6 +122,11 @@ final class RaftLog {
         }
     }
 
+    /** Releases the entries up to this durable index from memory. */
+    void releaseFromWindow(long index) {
+        window.releaseTo(index);
+    }
+
     /** Returns the bytes of the entries after one index and up to another; entries before the base aren't counted. */
     long bytesBetween(long after, long upTo) {
         long from = Math.max(after, baseIndex());

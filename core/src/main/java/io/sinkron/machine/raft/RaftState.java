@@ -32,6 +32,9 @@ import java.util.function.Predicate;
  * Single-threaded.
  */
 final class RaftState {
+    /** The entries that stay in memory beyond need, so that a new leader serves followers without its disk. */
+    static final int SPARE_ENTRIES = 1_024;
+
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int HEARTBEATS_PER_TIMEOUT = 5;
 
@@ -307,9 +310,16 @@ final class RaftState {
         return log.isInMemory(from) ? log.slice(from, to) : fetches.take(reader, from, to);
     }
 
-    /** Releases durable entries from memory if they exceed the window's bytes. */
-    void trimWindow() {
+    /**
+     * Releases durable entries from memory: those that exceed the window's bytes, and those that are no longer needed.
+     * Kept longer, they would survive a garbage collection and lengthen its pause.
+     *
+     * @param needed the index after which followers still need the log
+     */
+    void trimWindow(long needed) {
         log.trimWindow(options.windowBytes(), stream.durableIndex());
+        long unneeded = Math.min(needed, Math.min(appliedIndex, stream.durableIndex())) - SPARE_ENTRIES;
+        log.releaseFromWindow(unneeded);
     }
 
     Role role() {

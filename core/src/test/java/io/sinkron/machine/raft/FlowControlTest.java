@@ -111,6 +111,24 @@ class FlowControlTest {
     }
 
     @Test
+    void entries_leave_memory_once_every_reachable_follower_has_them() {
+        RaftScenario s = RaftScenario.of(3).elect(1).run(50).isolate(3);
+        proposeMany(s).heal().run(900).expectCommit(3, s.raft(1).commitIndex());
+        assertEquals(0, s.node(1).fetched(), "a follower that is only slow is served from memory");
+
+        s.crash(3).run(5_000);
+        proposeMany(s).restart(3).run(2_000).expectCommit(3, s.raft(1).commitIndex());
+        assertTrue(s.node(1).fetched() > 0, "the entries were kept for a follower that was gone");
+    }
+
+    private static RaftScenario proposeMany(RaftScenario s) {
+        for (int i = 0; i < 2 * RaftState.SPARE_ENTRIES; i++) {
+            s.raft(1).propose(Bytes.utf8("c" + i), 0, s.now(1));
+        }
+        return s.tick(1).stabilise();
+    }
+
+    @Test
     void an_entry_larger_than_every_limit_travels_alone() {
         RaftOptions options = RaftScenario.OPTIONS.withFlow(10, 100, 10, 100).withBounds(100, 10, 100);
         RaftScenario s = RaftScenario.of(3, options).elect(1);
