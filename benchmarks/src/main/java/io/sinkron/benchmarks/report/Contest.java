@@ -27,6 +27,8 @@ record Contest(
     private static final List<Integer> WIDTHS = List.of(1, 64, 256);
     private static final String ON_DISKS = "on the disks of a majority";
     private static final String IN_REDIS = "in Redis, which syncs once a second";
+    private static final String NO_STORE = "Sinkron without a store";
+    private static final String IN_HEAP = "in the heap of the queue's owner; the limit for any store";
     private static final double MICROS_PER_MILLI = 1_000;
 
     /** Returns the contests with other systems. */
@@ -163,7 +165,7 @@ record Contest(
         return new Contest(
                 "queues",
                 "Send, receive and acknowledge a message of 100 bytes, 8 queues",
-                List.of(ours, onRedis, acknowledged, plain),
+                List.of(ours, onRedis, Entry.of(NO_STORE, Sinkrons.HeapQueues.class, IN_HEAP), acknowledged, plain),
                 WIDTHS,
                 true,
                 o -> List.of(
@@ -183,7 +185,7 @@ record Contest(
         return new Contest(
                 "own-queues",
                 "Send, receive and acknowledge, a queue for each of 256 callers",
-                List.of(ours, redisson),
+                List.of(ours, Entry.of(NO_STORE, Sinkrons.HeapOwnQueues.class, IN_HEAP), redisson),
                 List.of(256),
                 false,
                 o -> List.of(atLeast(

@@ -39,11 +39,16 @@ public final class Report {
     private static final long WINDOW_MILLIS = 1_000;
     private static final long WARM_UP_ROUND_MILLIS = 2_000;
     private static final int QUIET_ROUNDS = 2;
+
+    /** The compilers are busy if they work for a fifth of the time. */
+    private static final int BUSY_PART = 5;
+
     private static final Path PUBLISHED = Path.of("docs", "benchmarks.md");
     private static final Path SCRATCH = Path.of("benchmarks", "target", "report");
 
     private final PrintStream out;
     private final int rounds;
+    private final int maxRepeats;
     private final long maxWarmUpMillis;
     private final boolean isShort;
     private final Set<String> missing = new LinkedHashSet<>();
@@ -52,6 +57,7 @@ public final class Report {
         this.out = out;
         this.isShort = isShort;
         this.rounds = isShort ? 3 : 5;
+        this.maxRepeats = isShort ? 1 : 5;
         this.maxWarmUpMillis = isShort ? 20_000 : 60_000;
     }
 
@@ -128,8 +134,9 @@ public final class Report {
                 Runtime.getRuntime().availableProcessors()));
         lines.add(String.format(
                 Locale.ROOT,
-                "Each JVM warmed up until its compilers were nearly idle, for %d s at most.%nEach figure is the median of %d windows of %d s.",
+                "Each JVM warmed up until its compilers were nearly idle, for %d s at most.%nA window in which they were busy was repeated, %d times at most.%nEach figure is the median of %d windows of %d s.",
                 maxWarmUpMillis / 1_000,
+                maxRepeats,
                 rounds,
                 WINDOW_MILLIS / 1_000));
         try (InputStream versions = Report.class.getResourceAsStream("versions.txt")) {
@@ -204,11 +211,23 @@ public final class Report {
             long compilingMillis =
                     worker.run(widest, 0, WARM_UP_ROUND_MILLIS * 3 / 4).compilingMillis()
                             + worker.run(1, 0, WARM_UP_ROUND_MILLIS / 4).compilingMillis();
-            boolean isQuiet = compilingMillis < WARM_UP_ROUND_MILLIS / 5 && !entry.needsServers();
+            boolean isQuiet = compilingMillis < WARM_UP_ROUND_MILLIS / BUSY_PART && !entry.needsServers();
             quietRounds = isQuiet ? quietRounds + 1 : 0;
             spentMillis += WARM_UP_ROUND_MILLIS;
         }
         out.printf(Locale.ROOT, "  %-45s warmed up for %d s%n", entry.name(), spentMillis / 1_000);
+    }
+
+    /**
+     * Repeats a window in which the compilers were busy. A JVM compiles again long after its warm-up when its code takes
+     * a new path, as at a first snapshot.
+     */
+    private Window quietWindow(Worker worker, int inFlight, double rate) throws IOException {
+        Window window = worker.run(inFlight, rate, WINDOW_MILLIS);
+        for (int i = 0; i < maxRepeats && window.compilingMillis() >= WINDOW_MILLIS / BUSY_PART; i++) {
+            window = worker.run(inFlight, rate, WINDOW_MILLIS);
+        }
+        return window;
     }
 
     /** The contenders take turns, so that whatever else the machine does meets all of them. */
@@ -218,7 +237,7 @@ public final class Report {
         entries.forEach(entry -> windows.add(new ArrayList<>()));
         for (int round = 0; round < rounds; round++) {
             for (int i = 0; i < workers.size(); i++) {
-                windows.get(i).add(workers.get(i).run(inFlight, rate, WINDOW_MILLIS));
+                windows.get(i).add(quietWindow(workers.get(i), inFlight, rate));
             }
         }
         List<Result> results = new ArrayList<>();

@@ -209,18 +209,41 @@ public final class Sinkrons {
         }
     }
 
-    /** Queues in Redis, one for each caller. */
-    public static final class RedisOwnQueues extends QueueCycles {
+    /** Queues in a store that costs next to nothing. */
+    public static final class HeapQueues extends QueueCycles {
+        /** Starts the nodes. */
+        public HeapQueues() throws IOException {
+            super(QUEUES, builder -> builder.queueStore(new HeapQueueStore()));
+        }
+    }
+
+    /** A queue for each caller. */
+    private abstract static class OwnQueueCycles extends QueueCycles {
         private final OwnQueues own = new OwnQueues(CALLERS);
 
-        /** Starts the nodes. */
-        public RedisOwnQueues() throws IOException {
-            super(CALLERS, Sinkrons::useRedis);
+        OwnQueueCycles(Consumer<Sinkron.Builder> more) throws IOException {
+            super(CALLERS, more);
         }
 
         @Override
         public CompletionStage<?> operate(long number) {
             return own.run(i -> cycle(number, i));
+        }
+    }
+
+    /** Queues in Redis, one for each caller. */
+    public static final class RedisOwnQueues extends OwnQueueCycles {
+        /** Starts the nodes. */
+        public RedisOwnQueues() throws IOException {
+            super(Sinkrons::useRedis);
+        }
+    }
+
+    /** Queues in a store that costs next to nothing, one for each caller. */
+    public static final class HeapOwnQueues extends OwnQueueCycles {
+        /** Starts the nodes. */
+        public HeapOwnQueues() throws IOException {
+            super(builder -> builder.queueStore(new HeapQueueStore()));
         }
     }
 
