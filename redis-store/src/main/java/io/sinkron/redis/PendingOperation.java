@@ -70,6 +70,14 @@ final class PendingOperation {
     }
 
     /**
+     * Whether the next part of an enqueue is neither its last one nor its first, which may repeat the answer of an
+     * earlier attempt.
+     */
+    boolean isMiddlePart() {
+        return encoded.isCut() && from > 0;
+    }
+
+    /**
      * Takes the script's reply to the part in.
      *
      * @return whether the operation is done

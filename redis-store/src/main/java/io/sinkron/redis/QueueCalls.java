@@ -33,8 +33,16 @@ final class QueueCalls {
      * @param arguments of the operations
      * @param size of the arguments in bytes
      * @param grows whether there are enqueues
+     * @param isVisible false if they only prepare a later call, whose wait for replicas and disks covers them
      */
-    record Call(byte[] meta, long epoch, byte[] caller, List<byte[]> arguments, long size, boolean grows) {}
+    record Call(
+            byte[] meta,
+            long epoch,
+            byte[] caller,
+            List<byte[]> arguments,
+            long size,
+            boolean grows,
+            boolean isVisible) {}
 
     private record Waiting(Call call, CompletableFuture<List<?>> answer) {}
 
@@ -101,9 +109,11 @@ final class QueueCalls {
         }
         int size = 4;
         boolean grows = false;
+        boolean isVisible = false;
         for (Waiting each : batch) {
             size += 3 + each.call.arguments().size();
             grows |= each.call.grows();
+            isVisible |= each.call.isVisible();
         }
         List<byte[]> keys = new ArrayList<>(batch.size());
         List<byte[]> arguments = new ArrayList<>(size);
@@ -121,7 +131,7 @@ final class QueueCalls {
         if (isCluster) { // or a call could find some of a queue's keys only, while their slot moves
             batch.forEach(each -> keys.addAll(QueueKeys.behind(each.call.meta())));
         }
-        channel.runQueues(keys, arguments, grows)
+        channel.runQueues(new RedisChannel.Call(Script.QUEUES, keys, arguments, isVisible), grows)
                 .whenComplete((result, error) -> answered(batch, error == null ? byQueue(result) : List.of(), error));
     }
 

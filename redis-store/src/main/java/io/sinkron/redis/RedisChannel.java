@@ -38,8 +38,16 @@ import org.slf4j.LoggerFactory;
  * one still gets its answer; until the new one is there, calls fail at once, and surely aren't done. Thread-safe.
  */
 final class RedisChannel {
-    /** A script with its keys and arguments. */
-    record Call(Script script, List<byte[]> keys, List<byte[]> arguments) {}
+    /**
+     * A script with its keys and arguments.
+     *
+     * @param awaitsAcknowledge whether the answer waits for replicas and disks, as far as the options ask for that
+     */
+    record Call(Script script, List<byte[]> keys, List<byte[]> arguments, boolean awaitsAcknowledge) {
+        Call(Script script, List<byte[]> keys, List<byte[]> arguments) {
+            this(script, keys, arguments, true);
+        }
+    }
 
     /**
      * A connection as long as it is in use; another one is another link.
@@ -162,19 +170,19 @@ final class RedisChannel {
     /**
      * Does operations on queues, by a function where the server has them.
      *
+     * @param call of {@link Script#QUEUES}
      * @param grows whether there are enqueues; if Redis has no memory left, they alone are refused
      * @return the script's result
      */
-    CompletionStage<List<Object>> runQueues(List<byte[]> keys, List<byte[]> arguments, boolean grows) {
+    CompletionStage<List<Object>> runQueues(Call call, boolean grows) {
         Link current = link;
         if (current == null || !current.server().hasFunctions()) {
-            return run(new Call(Script.QUEUES, keys, arguments));
+            return run(call);
         }
-        return function(keys, arguments, grows, false);
+        return function(call, grows, false);
     }
 
-    private CompletionStage<List<Object>> function(
-            List<byte[]> keys, List<byte[]> arguments, boolean grows, boolean isMissing) {
+    private CompletionStage<List<Object>> function(Call call, boolean grows, boolean isMissing) {
         Script.Library library = Script.Library.queues();
         List<AsyncCommand<byte[], byte[], ?>> commands = new ArrayList<>(3);
         if (isMissing) {
@@ -184,16 +192,16 @@ final class RedisChannel {
         }
         CommandArgs<byte[], byte[]> args = new CommandArgs<>(CODEC)
                 .add(grows ? library.growingName() : library.name())
-                .add(keys.size());
-        keys.forEach(args::add);
-        arguments.forEach(args::add);
+                .add(call.keys().size());
+        call.keys().forEach(args::add);
+        call.arguments().forEach(args::add);
         CompletionStage<List<Object>> answer = acknowledged(
-                        enlist(CommandType.FCALL, new NestedMultiOutput<>(CODEC), args, commands), commands)
+                        call, enlist(CommandType.FCALL, new NestedMultiOutput<>(CODEC), args, commands), commands)
                 .handle((reply, error) -> {
                     if (error != null && !isMissing && StoreErrors.isNoScript(error)) {
-                        return function(keys, arguments, grows, true);
+                        return function(call, grows, true);
                     } else if (error != null && grows && StoreErrors.isNoMemory(error)) {
-                        return function(keys, arguments, false, isMissing);
+                        return function(call, false, isMissing);
                     }
                     return error == null
                             ? CompletableFuture.completedFuture(reply)
@@ -379,7 +387,7 @@ final class RedisChannel {
         call.arguments().forEach(args::add);
         CommandType type = inFull ? CommandType.EVAL : CommandType.EVALSHA;
         CompletionStage<List<Object>> answer =
-                acknowledged(enlist(type, new NestedMultiOutput<>(CODEC), args, commands), commands);
+                acknowledged(call, enlist(type, new NestedMultiOutput<>(CODEC), args, commands), commands);
         if (inFull) {
             return answer;
         }
@@ -399,7 +407,10 @@ final class RedisChannel {
 
     /** The answer once what was written for it is as safe as was asked for. */
     private CompletionStage<List<Object>> acknowledged(
-            CompletionStage<List<Object>> answer, List<AsyncCommand<byte[], byte[], ?>> commands) {
+            Call call, CompletionStage<List<Object>> answer, List<AsyncCommand<byte[], byte[], ?>> commands) {
+        if (!call.awaitsAcknowledge()) {
+            return answer;
+        }
         CompletionStage<List<Object>> acknowledged = answer;
         if (acknowledge.replicas() > 0) {
             CommandArgs<byte[], byte[]> wait =

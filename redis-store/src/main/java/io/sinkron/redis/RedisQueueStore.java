@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * operations of the batch are done, as they make room.
  */
 final class RedisQueueStore implements QueueStore {
-    /** The budget of a script call, in Redis commands: one to two milliseconds. */
+    /** The budget of a script call, in Redis commands: one to three milliseconds. */
     static final int BUDGET = 300;
 
     private static final Logger LOG = LoggerFactory.getLogger(RedisQueueStore.class);
@@ -83,7 +83,7 @@ final class RedisQueueStore implements QueueStore {
 
         /** The messages of a long enqueue are put in their places before the next operation, which needn't be sent along each time. */
         private void place() {
-            calls.run(new QueueCalls.Call(meta, epoch, caller, QueueArguments.placing(), 1, false))
+            calls.run(new QueueCalls.Call(meta, epoch, caller, QueueArguments.placing(), 1, false, false))
                     .whenComplete((replies, error) -> {
                         if (error != null) {
                             fail(StoreErrors.of(error));
@@ -139,7 +139,8 @@ final class RedisQueueStore implements QueueStore {
                 size += pending.encoded().size();
                 grows |= pending.operation() instanceof QueueOp.Enqueue;
             }
-            return new QueueCalls.Call(meta, epoch, caller, arguments, size, grows);
+            return new QueueCalls.Call(
+                    meta, epoch, caller, arguments, size, grows, !batch.get(0).isMiddlePart());
         }
 
         /** The queue is listed before it may be there. */

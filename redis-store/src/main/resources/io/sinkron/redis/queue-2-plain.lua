@@ -6,6 +6,8 @@
 --
 -- Each function in PLAIN does the next operation, with those of its kind that follow, or returns false and changes nothing. Then part 7 does the operation,
 -- after it has put what the operation needs into the indexes.
+--
+-- Lists that begin as { false } have their first slots already, because growing a list is slow.
 
 local PLAIN = {}
 

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.StoreException;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,6 +44,23 @@ class AcknowledgeTest {
             redis.command("CONFIG", "SET", "appendonly", "no");
             StoreException failure = failureOf(stores.queueStore().execute("q", EPOCH, List.of(enqueue("not kept"))));
             assertTrue(failure.isMaybeApplied(), failure.getMessage());
+        }
+    }
+
+    /** Each wait may take a second, and the enqueue has eight parts. */
+    @Test
+    void aLongEnqueueWaitsForTheDiskOnlyAfterItsFirstAndLastPart() throws Exception {
+        try (RedisProcess redis = RedisProcess.startBinary(
+                        RedisProcess.withWaitAof(), "appendonly", "yes", "appendfsync", "everysec");
+                RedisStores stores = RedisStores.connect(redis.uri() + "?acknowledge=fsynced", RedisOptions.DEFAULT)) {
+            run(stores.queueStore(), "q", new QueueOp.Claim());
+            redis.command("CONFIG", "RESETSTAT");
+            run(
+                    stores.queueStore(),
+                    "q",
+                    enqueue(Collections.nCopies(1_000, "kept").toArray(String[]::new)));
+            String counts = redis.command("INFO", "commandstats");
+            assertTrue(counts.contains("cmdstat_waitaof:calls=2,"), counts);
         }
     }
 
