@@ -51,9 +51,8 @@ import java.util.function.Consumer;
  *     need them. Default 64 MiB, from 0: a follower whose snapshot takes longer than the interval between two snapshots
  *     must still find the entries that follow it
  * @param windowBytes the most bytes of the newest entries that stay in memory once they are durable, while this node
- *     or a follower still needs them; older ones are read from disk.
- *     Default 16 MiB, from 0; keep it above {@code maxInFlightBytes}, or followers without lag are
- *     served from disk as well
+ *     or a follower still needs them; older ones are read from disk. Default 16 MiB, from 0; keep it above
+ *     {@code maxInFlightBytes}, or followers without lag are served from disk as well
  */
 public record RaftOptions(
         long electionTimeoutMinNanos,
