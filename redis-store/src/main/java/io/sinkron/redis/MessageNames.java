@@ -35,7 +35,7 @@ final class MessageNames {
                 + HEX.formatHex(tag, 8, tag.length);
     }
 
-    /** What follows the id in the receipts of a receive with this nonce. */
+    /** Returns the text behind the id in the receipts of a receive with this nonce. */
     static String receiptSuffix(Bytes nonce) {
         return "." + HEX.formatHex(nonce.array());
     }

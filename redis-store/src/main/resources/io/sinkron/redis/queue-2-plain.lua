@@ -53,7 +53,7 @@ local function pruneRequests(now, limit)
   end
 end
 
--- What is remembered of a request. Its key: '+' and the idempotency key, or '#' and the request's nonce. Of a nonce's day all but an hour is over already.
+-- Returns the record of a request. Its key: '+' and the idempotency key, or '#' and the request's nonce. A nonce's record is backdated, so that it lasts an hour.
 local function memoryOf(key, fingerprint, items, now)
   return pack('>i8', byte(key) == 35 and now + HOUR - DAY or now) .. fingerprint .. items .. SPACE
 end

@@ -11,7 +11,7 @@ end
 local NEW = '>BI8I8I4c0'
 
 -- An enqueue is stored wholly or not at all, and no script takes long. So a long one comes in parts, whose messages gather in INCOMING and don't count until the
--- last part. Then the next calls place them, and no other operation begins before. What is known of an enqueue whose messages wait to be placed: its time,
+-- last part. Then the next calls place them, and no other operation begins before. The record of an enqueue whose messages wait to be placed has its time,
 -- the retention then, how many of them are delayed (count.lua reads these), and the id tag.
 local WAITING = '>I8I8I4'
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Long queues cost Redis no more than short ones. No script holds it for more than 5 ms, on a queue of 200 000 messages in all states. What counts is the processor time of the thread that runs the scripts. Each operation is repeated, and
+ * Long queues cost Redis no more than short ones. No script holds it for more than 5 ms, on a queue of 200 000 messages in all states. The test measures the processor time of the thread that runs the scripts. Each operation is repeated, and
  * the median of its slowest script counts: other work on the machine can make any one of them several times longer. {@link LongOperationsTest} counts the commands of a script. With
  * {@code -Dsinkron.redis.messages=N} the queue has N messages, and all times are printed.
  */
