@@ -9,6 +9,7 @@ import io.sinkron.node.NodeEffect.SnapshotTask;
 import io.sinkron.node.NodeEffect.SnapshotTask.SnapshotResult;
 import io.sinkron.runtime.Meters.Histogram;
 import io.sinkron.runtime.SystemPlatform.SystemClock;
+import io.sinkron.spi.LogBatch;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
 import io.sinkron.spi.LogStore.NoRoomException;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -131,11 +133,11 @@ final class StorageThreads {
      * writes.
      */
     static final class StorageWriter implements Runnable {
-        static final Write STOP = new Write(
-                Long.MAX_VALUE,
-                new io.sinkron.spi.LogBatch(java.util.Optional.empty(), 0, List.of()),
-                java.util.Optional.empty(),
-                List.of());
+        static final Write STOP =
+                new Write(Long.MAX_VALUE, new LogBatch(Optional.empty(), 0, List.of()), Optional.empty(), List.of());
+
+        /** The most bytes of payloads in writes that are joined; small beside a segment, which must hold a whole batch. */
+        static final int JOINED_BYTES = 64 << 10;
 
         private static final Logger LOG = LoggerFactory.getLogger(StorageWriter.class);
 
@@ -225,7 +227,7 @@ final class StorageThreads {
                     queue.drainTo(batch);
                     boolean isLast = batch.remove(STOP);
                     long startNanos = SystemClock.nanos();
-                    if (!write(batch) || isLast) {
+                    if (!write(joined(batch)) || isLast) {
                         return;
                     }
                     durations.add(SystemClock.nanos() - startNanos);
@@ -237,6 +239,44 @@ final class StorageThreads {
             } catch (RuntimeException | Error e) {
                 failed.accept(new IOException("internal error in the log store: " + e, e));
             }
+        }
+
+        /** Joins neighbours that only add entries, because each append is a system call. */
+        static List<Write> joined(List<Write> writes) {
+            List<Write> joined = new ArrayList<>();
+            for (int from = 0; from < writes.size(); ) {
+                int to = from + 1;
+                long bytes = joinedBytes(writes.get(from));
+                while (to < writes.size() && (bytes += joinedBytes(writes.get(to))) <= JOINED_BYTES) {
+                    to++;
+                }
+                joined.add(to == from + 1 ? writes.get(from) : join(writes.subList(from, to)));
+                from = to;
+            }
+            return joined;
+        }
+
+        /** Returns the bytes of a write's payloads; more than {@link #JOINED_BYTES} if it does more than add entries. */
+        private static long joinedBytes(Write write) {
+            LogBatch batch = write.batch();
+            if (batch.hardState().isPresent()
+                    || batch.truncateFrom() > 0
+                    || write.snapshot().isPresent()
+                    || !write.unused().isEmpty()) {
+                return JOINED_BYTES + 1;
+            }
+            long bytes = 0;
+            for (LogEntry entry : batch.entries()) {
+                bytes += entry.payload().size();
+            }
+            return bytes;
+        }
+
+        private static Write join(List<Write> writes) {
+            List<LogEntry> entries = new ArrayList<>();
+            writes.forEach(write -> entries.addAll(write.batch().entries()));
+            long last = writes.get(writes.size() - 1).sequence();
+            return new Write(last, new LogBatch(Optional.empty(), 0, entries), Optional.empty(), List.of());
         }
 
         private void renumber() throws IOException {

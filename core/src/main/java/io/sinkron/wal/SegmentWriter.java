@@ -10,6 +10,7 @@ import io.sinkron.wal.RecordFormat.RecordType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
@@ -253,6 +254,7 @@ final class SegmentWriter {
         private int fileOffset;
         private int chain;
         private int start;
+        private int drainedBytes;
         private boolean isUnsigned;
 
         RecordBuffer(int capacity) {
@@ -352,9 +354,18 @@ final class SegmentWriter {
         /**
          * Returns the waiting records, to be written at {@link #drainOffset}; call {@link #drained} afterwards. If the
          * last one isn't committed, more of its batch follows.
+         *
+         * <p>If the records begin a new block, zeros follow them up to its end, as they do in the file. Before a write of
+         * part of a block, the operating system would read the block from the disk, unless it is still in the page cache.
          */
         ByteBuffer drain() {
             sign(0);
+            drainedBytes = buffer.position();
+            int padded = drainedBytes + Math.floorMod(-offset(), FileLogOptions.BLOCK_BYTES);
+            if (padded >= FileLogOptions.BLOCK_BYTES && padded <= buffer.capacity()) {
+                Arrays.fill(buffer.array(), drainedBytes, padded, (byte) 0);
+                buffer.position(padded);
+            }
             return buffer.flip();
         }
 
@@ -365,7 +376,7 @@ final class SegmentWriter {
 
         /** Notes that the records have been written. */
         void drained() {
-            fileOffset += buffer.limit();
+            fileOffset += drainedBytes;
             buffer.clear();
         }
     }

@@ -7,6 +7,7 @@ import io.sinkron.Bytes;
 import io.sinkron.machine.raft.RaftEffects.SnapshotWrite;
 import io.sinkron.machine.raft.RaftEffects.Write;
 import io.sinkron.runtime.StorageThreads.StorageWriter;
+import io.sinkron.spi.HardState;
 import io.sinkron.spi.LogBatch;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
@@ -17,6 +18,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class StorageWriterTest {
@@ -79,13 +81,59 @@ class StorageWriterTest {
             error -> done.add("failed: " + error.getMessage()),
             1);
 
+    /** Returns a write that isn't joined with others, because it has a hard state. */
     private static Write write(long sequence, boolean withSnapshot) {
         StoredSnapshot snapshot = new StoredSnapshot(1, 1, 0, Bytes.EMPTY, MemorySnapshot.of());
         return new Write(
                 sequence,
-                new LogBatch(Optional.empty(), 0, List.of()),
+                new LogBatch(Optional.of(HardState.INITIAL), 0, List.of()),
                 withSnapshot ? Optional.of(new SnapshotWrite(snapshot, 1)) : Optional.empty(),
                 List.of());
+    }
+
+    private static Write entries(long sequence, long truncateFrom, int bytes, long... indexes) {
+        List<LogEntry> entries = LongStream.of(indexes)
+                .mapToObj(index -> new LogEntry(index, 1, 0, LogEntry.Kind.COMMAND, Bytes.wrap(new byte[bytes])))
+                .toList();
+        return new Write(sequence, new LogBatch(Optional.empty(), truncateFrom, entries), Optional.empty(), List.of());
+    }
+
+    @Test
+    void waitingEntriesAreAppendedTogether() {
+        writer.submit(entries(1, 0, 10, 1));
+        writer.submit(entries(2, 0, 10, 2, 3));
+        writer.stop();
+        writer.run();
+        assertEquals(List.of("append", "sync", "persisted 2"), done);
+    }
+
+    @Test
+    void joinedEntriesKeepTheirOrderAndTheLastSequence() {
+        assertEquals(
+                List.of(entries(3, 0, 10, 1, 2, 3, 4)),
+                StorageWriter.joined(List.of(entries(1, 0, 10, 1), entries(2, 0, 10, 2, 3), entries(3, 0, 10, 4))));
+    }
+
+    @Test
+    void aWriteThatDoesMoreThanAddEntriesStaysAlone() {
+        Write adding = entries(2, 0, 10, 2);
+        List<Write> others = List.of(
+                write(2, false),
+                entries(2, 1, 10, 1),
+                new Write(2, adding.batch(), write(2, true).snapshot(), List.of()),
+                new Write(2, adding.batch(), Optional.empty(), List.of(MemorySnapshot.of())));
+        for (Write other : others) {
+            List<Write> writes = List.of(entries(1, 0, 10, 1), other, entries(3, 0, 10, 3));
+            assertEquals(writes, StorageWriter.joined(writes));
+        }
+    }
+
+    @Test
+    void joinedWritesStayWithinTheirLimit() {
+        int half = StorageWriter.JOINED_BYTES / 2;
+        assertEquals(
+                List.of(entries(2, 0, half, 1, 2), entries(3, 0, 1, 3)),
+                StorageWriter.joined(List.of(entries(1, 0, half, 1), entries(2, 0, half, 2), entries(3, 0, 1, 3))));
     }
 
     // covers raft BUG-67: A completed flush covers only the writes before it
