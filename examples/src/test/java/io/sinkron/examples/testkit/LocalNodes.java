@@ -10,6 +10,7 @@ import io.sinkron.transport.netty.NettyTransport;
 import io.sinkron.transport.netty.NettyTransportOptions;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,6 +20,9 @@ import java.util.concurrent.TimeUnit;
 
 /** Nodes of this process with logs in memory, TCP among themselves and an HTTP API each. */
 public final class LocalNodes implements AutoCloseable {
+    /** Outlasts a pause of the tests' JVM. A node that loses its lease drops the cache's lines, which tests look at. */
+    private static final Duration LEASE = Duration.ofSeconds(5);
+
     private final List<Sinkron> libraries = new ArrayList<>();
     private final List<HttpServer> servers = new ArrayList<>();
     private final List<ApiCaller> callers = new ArrayList<>();
@@ -52,7 +56,8 @@ public final class LocalNodes implements AutoCloseable {
         Map<String, String> addresses = new TreeMap<>();
         peers.forEach(
                 (peer, address) -> addresses.put(peer.value(), address.getHostString() + ":" + address.getPort()));
-        Sinkron.Builder builder = Sinkron.builder().node(id.value()).volatileLog();
+        Sinkron.Builder builder =
+                Sinkron.builder().node(id.value()).volatileLog().leaseDuration(LEASE);
         if (addresses.containsKey(id.value())) {
             builder.peers(addresses);
         } else {
