@@ -27,6 +27,9 @@ final class PendingOperation {
     /** The next part. */
     private QueueOp operation;
 
+    /** The receipts or ids of the next part. */
+    private List<String> sent = List.of();
+
     /** The receipts or ids behind the next part. */
     private List<String> receipts = List.of();
 
@@ -83,6 +86,10 @@ final class PendingOperation {
      * @return whether the operation is done
      */
     boolean accept(QueueReplies replies, Object reply) throws MalformedMessageException {
+        int done = QueueReplies.receiptsDone(sent, reply);
+        if (done < sent.size()) {
+            cutReceipts(joined(sent, receipts), done);
+        }
         QueueAnswer part = replies.read(operation, reply, answer);
         if (part instanceof Refusal) {
             answer = answer instanceof QueueAnswer.Received ? answer : part;
@@ -108,17 +115,20 @@ final class PendingOperation {
     }
 
     private void nextReceipts(List<String> all) {
-        int most = operation instanceof QueueOp.Ack ? MAX_ACKED : MAX_RECEIPTS;
-        List<String> some = all.subList(0, Math.min(most, all.size()));
-        receipts = all.subList(some.size(), all.size());
+        cutReceipts(all, operation instanceof QueueOp.Ack ? MAX_ACKED : MAX_RECEIPTS);
+    }
+
+    private void cutReceipts(List<String> all, int most) {
+        sent = all.subList(0, Math.min(most, all.size()));
+        receipts = all.subList(sent.size(), all.size());
         if (operation instanceof QueueOp.Nack nack) {
-            operation = new QueueOp.Nack(some, nack.delayMillis(), nack.deadLetter(), nack.reason());
+            operation = new QueueOp.Nack(sent, nack.delayMillis(), nack.deadLetter(), nack.reason());
         } else if (operation instanceof QueueOp.Extend extend) {
-            operation = new QueueOp.Extend(some, extend.visibilityMillis());
+            operation = new QueueOp.Extend(sent, extend.visibilityMillis());
         } else if (operation instanceof QueueOp.ForgetMoves) {
-            operation = new QueueOp.ForgetMoves(some);
+            operation = new QueueOp.ForgetMoves(sent);
         } else {
-            operation = new QueueOp.Ack(some);
+            operation = new QueueOp.Ack(sent);
         }
     }
 

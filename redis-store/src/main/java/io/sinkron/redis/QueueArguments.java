@@ -16,11 +16,14 @@ import java.util.function.Function;
 final class QueueArguments {
     private static final byte[] NONE = new byte[0];
 
-    /** The most that the messages of one script call's enqueue weigh. A message that needs only one index weighs 1. */
-    private static final int PART_WEIGHT = 128;
+    /** The most that the messages of one script call's enqueue weigh. A short message that needs only one index weighs 1. */
+    static final int PART_WEIGHT = 128;
 
-    /** The weight of any other message. */
+    /** The weight of any other short message. */
     private static final int HEAVY = 4;
+
+    /** A message weighs 1 more for so many bytes. */
+    private static final int WEIGHED_BYTES = 1_024;
 
     private final long epoch;
     private final List<byte[]> arguments = new ArrayList<>();
@@ -164,11 +167,13 @@ final class QueueArguments {
         }
     }
 
+    /** A part has at least one message, however long that is. */
     private static int endOfPart(List<NewMessage> messages, int from) {
         int weight = 0;
         for (int i = from; i < messages.size(); i++) {
-            weight += StoredMessage.isSimple(messages.get(i)) ? 1 : HEAVY;
-            if (weight > PART_WEIGHT) {
+            NewMessage message = messages.get(i);
+            weight += (StoredMessage.isSimple(message) ? 1 : HEAVY) + message.sizeBytes() / WEIGHED_BYTES;
+            if (weight > PART_WEIGHT && i > from) {
                 return i;
             }
         }

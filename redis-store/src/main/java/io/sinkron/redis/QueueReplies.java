@@ -123,6 +123,33 @@ final class QueueReplies {
         }
     }
 
+    /**
+     * Returns how many receipts of an ack, a nack or an extension the reply is for. The script stops when its budget is
+     * spent; it has seen only well-formed receipts.
+     */
+    static int receiptsDone(List<String> receipts, Object reply) {
+        int answered = receipts.size();
+        if (reply instanceof byte[] text && text.length > 1 && text[0] == 'A') {
+            answered = text.length - 1;
+        } else if (reply instanceof List<?> fields
+                && fields.size() > 1
+                && fields.get(0) instanceof byte[] code
+                && code.length > 0
+                && code[0] == 'N'
+                && fields.get(1) instanceof byte[] mask
+                && mask.length > 0) {
+            answered = mask.length;
+        }
+        if (answered < receipts.size()) {
+            for (int i = 0; i < receipts.size(); i++) {
+                if (MessageNames.parseReceipt(receipts.get(i)) != null && answered-- == 0) {
+                    return i;
+                }
+            }
+        }
+        return receipts.size();
+    }
+
     /** Whether an operation was refused because Redis has no memory left. */
     static boolean isOutOfMemory(Object reply) {
         return reply instanceof List<?> list

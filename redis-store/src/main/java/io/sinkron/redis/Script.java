@@ -1,5 +1,8 @@
 package io.sinkron.redis;
 
+import io.sinkron.machine.queue.QueueTable;
+import io.sinkron.queue.QueueSettings;
+import io.sinkron.spi.NewMessage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -49,8 +52,13 @@ final class Script {
     }
 
     private static String queueParts() {
-        return read("queue-1-state.lua", "queue-2-plain.lua")
+        return constant("PLAIN_PRIORITY", NewMessage.DEFAULT_PRIORITY)
+                + constant("PLAIN_BYTES", StoredMessage.PLAIN_BYTES)
+                + constant("MOST_AT_ONCE", QueueArguments.PART_WEIGHT)
+                + constant("SWEEP", QueueTable.RECEIVE_SWEEP_LIMIT)
+                + read("queue-1-state.lua", "queue-2-plain.lua")
                 + "local function defineIndexed()\n"
+                + constant("EXTRA_DELIVERIES", QueueSettings.EXTRA_DELIVERIES)
                 + read(
                         "queue-3-indexes.lua",
                         "queue-4-deliveries.lua",
@@ -59,6 +67,11 @@ final class Script {
                         "queue-7-operations.lua")
                 + "end\n"
                 + read("queue-8-calls.lua");
+    }
+
+    /** Defines a number in Lua that must be the same as in Java. */
+    private static String constant(String name, int value) {
+        return "local " + name + " = " + value + "\n";
     }
 
     /**

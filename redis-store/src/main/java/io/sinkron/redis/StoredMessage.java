@@ -26,7 +26,7 @@ record StoredMessage(
         Bytes body) {
 
     /** The most bytes of a plain message. */
-    private static final int PLAIN_BYTES = 4_096;
+    static final int PLAIN_BYTES = 4_096;
 
     /** Whether a message needs one index at most: it has no delay, time to live, dedup id or group. */
     static boolean isSimple(NewMessage message) {

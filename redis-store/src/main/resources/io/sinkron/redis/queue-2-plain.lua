@@ -11,11 +11,11 @@
 
 local PLAIN = {}
 
-local PLAIN_PRIORITY = 4   -- as NewMessage.DEFAULT_PRIORITY
-local PLAIN_BYTES = 4096   -- as StoredMessage.PLAIN_BYTES; so messages can be taken before their size is known
-local MOST_IN_RUN = 100000 -- cancelling the last message of a run indexes all of them, and the queue waits meanwhile
-local MOST_OPEN = 128      -- one call can index all of them
-local MOST_AT_ONCE = 128   -- messages that are enqueued together; as QueueArguments.PART_WEIGHT
+-- Script.java defines PLAIN_PRIORITY; PLAIN_BYTES, so that messages can be taken before their size is known; MOST_AT_ONCE, for messages that are enqueued
+-- together; and SWEEP.
+local MOST_IN_RUN = 100000   -- cancelling the last message of a run indexes all of them, and the queue waits meanwhile
+local MOST_OPEN = 128        -- one call can index all of them
+local MOST_RECEIVED = 160000 -- bytes that are delivered together, if all messages are as long as the first
 
 -- Where a stored message (MESSAGE) has the length of its id tag.
 local TAG_AT = 18
@@ -31,7 +31,6 @@ end
 
 local HOUR = 3600000  -- ms that the nonce of a request is kept
 local PRUNE_EACH = 64 -- enqueued messages between two searches for expired requests; sweeps search as well
-local SWEEP = 256     -- as QueueTable.RECEIVE_SWEEP_LIMIT
 
 -- The size of a random sample of requests. There is no index of their ages, because most are settled soon.
 local DRAWN = 32
@@ -162,6 +161,10 @@ local function receivePlain(now, due, moves)
   if total > 0 then
     for i = 1, total do
       keys[i] = format('%012x', runFirst + i - 1)
+    end
+    -- Many long messages are left to part 7, which delivers them in several calls.
+    if total * PLAIN_BYTES > MOST_RECEIVED and total * call('HSTRLEN', PREFIX .. 'body', keys[1]) > MOST_RECEIVED then
+      return false
     end
     messages = call('HMGET', PREFIX .. 'body', unpack(keys))
     for i = 1, total do

@@ -7,7 +7,6 @@ local sub, char, format, match = string.sub, string.char, string.format, string.
 local min, max, floor = math.min, math.max, math.floor
 local NEVER, NONE = math.huge, {}
 
-local EXTRA = 10                -- as QueueSettings.EXTRA_DELIVERIES
 local PLACE = 562949953421312   -- 2^49: a place is (9 - priority) * 2^49 + sequence, exact in a double
 local MOVING = 9007199254740992 -- 2^53: the rank of messages on their way to another queue, behind all times
 local MESSAGE_COST = 3          -- beside its commands

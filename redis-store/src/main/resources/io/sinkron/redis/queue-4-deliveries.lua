@@ -20,6 +20,7 @@ local function addMoves(leaving, to, reason)
     values[i], values[i + 1] = k, head .. leaving[i + 1]
     order[i], order[i + 1] = tonumber(k, 16), k
     lanes[i], lanes[i + 1] = 0, lane .. k
+    spent = spent + #leaving[i + 1] / 1000
   end
   writeAll('HSET', MOVES, values)
   writeAll('ZADD', MOVE_ORDER, order)
@@ -41,7 +42,7 @@ end
 -- Ends a delivery without an acknowledgement. A failure has been counted before.
 local function finish(k, m, now, delay, isDead, reason, keptClaim)
   local hasFailed = maxDeliveries > 0 and m.failures >= maxDeliveries
-  local isPoison = maxDeliveries > 0 and m.deliveries >= maxDeliveries + EXTRA
+  local isPoison = maxDeliveries > 0 and m.deliveries >= maxDeliveries + EXTRA_DELIVERIES
   if not (isDead or hasFailed or isPoison) then
     giveBack(k, m, now, delay, keptClaim)
     return
@@ -225,7 +226,8 @@ local function receiveAll(receives, now)
   return unpack(replies)
 end
 
--- A receipt is the message's key and the claim of its delivery. '1' (removed) or '0' (stale) for each.
+-- A receipt is the message's key and the claim of its delivery. '1' (removed) or '0' (stale) for each. A message of a group takes several
+-- commands, so the receipts behind one are left if the budget is spent.
 local function ack(receipts)
   indexOpen(receipts)
   local keys, mask, seen = {}, {}, {}
@@ -253,6 +255,9 @@ local function ack(receipts)
       else
         remove(k, { priority = priority, expires = expires, group = group, consumer = consumer },
           call('ZSCORE', FLIGHT, k) and 'F' or 'R')
+        if isSpent(i) then
+          break
+        end
       end
     end
   end
@@ -270,11 +275,14 @@ local function ack(receipts)
   return table.concat(mask)
 end
 
--- Does something with each delivery that hasn't ended by now; '1' or '0' (stale) for each receipt.
+-- Does something with each delivery that hasn't ended by now; '1' or '0' (stale) for each receipt that the budget allows.
 local function eachValid(receipts, now, act)
   indexOpen(receipts)
   local mask = {}
   for i = 1, #receipts do
+    if isSpent(#mask) then
+      break
+    end
     local k = sub(receipts[i], 1, 12)
     local m = load(k)
     local isValid = m and m.claim ~= '' and m.claim == sub(receipts[i], 13)
@@ -361,6 +369,9 @@ READ.A = function()
     for i = 1, #ends do
       answers[i] = 'A' .. sub(mask, behind + 1, ends[i])
       behind = ends[i]
+      if behind >= #mask and #mask < #receipts then
+        break
+      end
     end
     return unpack(answers)
   end, #ends

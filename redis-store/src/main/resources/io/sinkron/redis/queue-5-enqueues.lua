@@ -60,7 +60,7 @@ local function place(coming, tags, now, retained)
       dedups = plus(dedups, sub(dedup, 2), pack('>i8', now) .. k .. char(#tag) .. tag)
       ages = plus(ages, text(now), sub(dedup, 2))
     end
-    spent = spent + MESSAGE_COST + (group ~= '' and MESSAGE_COST or 0)
+    spent = spent + MESSAGE_COST + (group ~= '' and MESSAGE_COST or 0) + #m / 500 -- read and written
   end
   writeAll('HSET', BODY, bodies)
   writeAll('ZADD', READY, ready)
@@ -78,7 +78,7 @@ end
 local function placeIncoming()
   local now, retained, delayed, at = unpackStruct(WAITING, incoming)
   local tag = sub(incoming, at)
-  local placed, some = 0, FIRST_MESSAGES
+  local placed, some = 0, 1
   while incoming ~= '' do
     if isSpent(placed) then
       return false

@@ -93,6 +93,58 @@ class LongOperationsTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"ack", "nack", "extend"})
+    void anOperationThatTheBudgetCutsAnswersForEachReceiptOnce(String kind) throws Exception {
+        try (RedisProcess redis = RedisProcess.start();
+                RedisStores stores = RedisStores.connect(
+                        redis.uri(),
+                        RedisOptions.DEFAULT,
+                        RedisStores.Parts.real().withBudget(1))) {
+            QueueStore store = stores.queueStore();
+            List<String> receipts = deliveredFromGroups(store, 70);
+            List<String> stale = List.of("second", "last of a part", "last of all");
+            receipts.add(1, stale.get(0));
+            receipts.add(31, stale.get(1));
+            receipts.add(stale.get(2));
+            Map.Entry<QueueOp, QueueAnswer> expected = switch (kind) {
+                case "ack" -> Map.entry(new QueueOp.Ack(receipts), new QueueAnswer.Acked(70, stale));
+                case "nack" ->
+                    Map.entry(new QueueOp.Nack(receipts, 0, false, ""), new QueueAnswer.Returned(70, stale, false));
+                default -> Map.entry(new QueueOp.Extend(receipts, 1_000), new QueueAnswer.Extended(70, stale));
+            };
+            assertEquals(List.of(expected.getValue()), run(store, QUEUE, expected.getKey()));
+        }
+    }
+
+    /** The script does acks that follow each other together. */
+    @Test
+    void manyAcksOfGroupsStayWithinTheBudget() throws Exception {
+        try (RedisProcess redis = RedisProcess.start();
+                RedisStores stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT)) {
+            QueueStore store = stores.queueStore();
+            QueueOp[] acks = deliveredFromGroups(store, 120).stream()
+                    .map(receipt -> new QueueOp.Ack(List.of(receipt)))
+                    .toArray(QueueOp[]::new);
+            assertEquals(
+                    Collections.nCopies(acks.length, new QueueAnswer.Acked(1, List.of())),
+                    assertBounded(redis, store, "acks", acks));
+        }
+    }
+
+    /** Returns the receipts of one message from each of so many groups. */
+    private static List<String> deliveredFromGroups(QueueStore store, int groups) throws Exception {
+        List<NewMessage> messages = new ArrayList<>();
+        for (int i = 0; i < groups; i++) {
+            messages.add(new NewMessage(Bytes.EMPTY, Map.of(), 4, 0, 0, Optional.empty(), Optional.of("g" + i)));
+        }
+        run(store, QUEUE, new QueueOp.Claim(), new QueueOp.Enqueue(messages, Optional.empty(), StoreCalls.nonce()));
+        QueueAnswer received = run(store, QUEUE, StoreCalls.receive(groups)).get(0);
+        List<String> receipts = new ArrayList<>();
+        ((QueueAnswer.Received) received).deliveries().forEach(delivery -> receipts.add(delivery.receipt()));
+        return receipts;
+    }
+
     /** A list is read past the owner, who alone puts messages in their places. */
     @Test
     void aListCountsMessagesThatAreNotInTheirPlacesYet() throws Exception {
@@ -153,14 +205,15 @@ class LongOperationsTest {
         return await(store.list("", 10)).get(0).counted();
     }
 
-    private static void assertBounded(RedisProcess redis, QueueStore store, String what, QueueOp operation)
-            throws Exception {
+    private static List<QueueAnswer> assertBounded(
+            RedisProcess redis, QueueStore store, String what, QueueOp... operations) throws Exception {
         redis.command("CONFIG", "RESETSTAT");
-        run(store, QUEUE, operation);
+        List<QueueAnswer> answers = run(store, QUEUE, operations);
         long[] counts = commandsAndScripts(redis);
         assertTrue(
                 counts[0] <= counts[1] * MOST_COMMANDS,
                 () -> what + " took " + counts[0] + " commands in " + counts[1] + " scripts");
+        return answers;
     }
 
     @Test

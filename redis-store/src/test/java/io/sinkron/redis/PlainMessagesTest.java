@@ -94,6 +94,25 @@ class PlainMessagesTest {
         run(store, QUEUE, new QueueOp.Drop());
     }
 
+    @Test
+    void manyLongOnesAreDeliveredInOrderThroughTheIndexes() throws Exception {
+        List<NewMessage> messages = Collections.nCopies(100, NewMessage.of(Bytes.wrap(new byte[4_000])));
+        List<QueueAnswer> answers = run(
+                store,
+                QUEUE,
+                new QueueOp.Claim(),
+                new QueueOp.Enqueue(messages, Optional.empty(), nonce()),
+                receive(1));
+        assertIndexed(0, 0);
+        List<Delivery> received = new ArrayList<>(deliveries(answers.get(2)));
+        received.addAll(deliveries(run(store, QUEUE, receive(100)).get(0)));
+        assertEquals(":1\r\n", SharedRedis.process().command("EXISTS", prefix + ":{" + QUEUE + "}:flight"));
+        assertEquals(
+                ((QueueAnswer.Enqueued) answers.get(1))
+                        .items().stream().map(QueueAnswer.Enqueued.Item::id).toList(),
+                received.stream().map(Delivery::id).toList());
+    }
+
     private static List<Delivery> deliveries(QueueAnswer answer) {
         return ((QueueAnswer.Received) answer).deliveries();
     }

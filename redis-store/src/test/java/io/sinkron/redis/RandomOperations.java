@@ -172,9 +172,10 @@ final class RandomOperations {
         return new QueueOp.Enqueue(messages, remember, random.nextInt(4) == 0 ? nonce(nonces) : nonce());
     }
 
-    /** Some are too long to be plain. */
+    /** Some are too long to be plain, and a few too long to share a part of an enqueue. */
     private static Bytes body(SplittableRandom random) {
-        byte[] body = new byte[random.nextInt(500) == 0 ? 5_000 : random.nextInt(12)];
+        int longLength = random.nextInt(4) == 0 ? 300_000 : 5_000;
+        byte[] body = new byte[random.nextInt(500) == 0 ? longLength : random.nextInt(12)];
         random.nextBytes(body);
         return Bytes.wrap(body);
     }

@@ -44,6 +44,7 @@ class RedisCostsTest {
     private static final int BATCH = 1_000;
     private static final int REPEATS = 10;
     private static final String QUEUE = "q";
+    private static final QueueSettings SETTINGS = new QueueSettings(30_000, 16, Optional.of("dead"), 0, 0);
     private static final Duration PATIENCE = Duration.ofMinutes(5);
 
     private final Meter meter = new Meter();
@@ -111,9 +112,11 @@ class RedisCostsTest {
                         redis.uri(), options, RedisStores.Parts.real().withClock(meter))) {
             store = stores.queueStore();
             run(new QueueOp.Claim());
-            run(new QueueOp.Configure(new QueueSettings(30_000, 16, Optional.of("dead"), 0, 0)));
+            run(new QueueOp.Configure(SETTINGS));
             meter.begin(redis);
             plain();
+            longMessages(4_000);
+            longMessages(32_000);
             measure("enqueue of 1 000", SIZE / BATCH, this::enqueue);
             look();
             deliver();
@@ -169,6 +172,30 @@ class RedisCostsTest {
                 .id();
         measure("cancel of a late plain one", 1, () -> run(new QueueOp.Reschedule(last, -1)));
         run(new QueueOp.Purge());
+    }
+
+    /** A request has about 4 MB. */
+    private void longMessages(int bytes) throws Exception {
+        int count = 4_000_000 / bytes;
+        String what = String.format(Locale.ROOT, " %,d with %,d bytes each", count, bytes);
+        List<NewMessage> messages = Collections.nCopies(count, NewMessage.of(Bytes.wrap(new byte[bytes])));
+        measure("cycle of up to 128, out of" + what, REPEATS, () -> {
+            run(new QueueOp.Enqueue(messages.subList(0, Math.min(128, count)), Optional.empty(), nonce()));
+            run(new QueueOp.Ack(receipts((QueueAnswer.Received) run(new QueueOp.Receive(128, 0, "", nonce())))));
+        });
+        measure("enqueue of" + what, 2 * REPEATS, () -> run(new QueueOp.Enqueue(messages, Optional.empty(), nonce())));
+        List<QueueAnswer.Received> received = new ArrayList<>();
+        measure(
+                "receive of" + what,
+                REPEATS,
+                () -> received.add((QueueAnswer.Received) run(new QueueOp.Receive(count, 0, "", nonce()))));
+        measure("peek at" + what, REPEATS, () -> run(new QueueOp.Peek(MessageState.READY, count)));
+        measure("ack of" + what, REPEATS / 2, () -> run(new QueueOp.Ack(receipts(received.remove(0)))));
+        measure("death of" + what, REPEATS / 2, () -> run(new QueueOp.Nack(receipts(received.remove(0)), 0, true, "")));
+        measure("look at moves of" + what, REPEATS, () -> run(new QueueOp.TakeMoves("", count)));
+        measure("redrive of" + what, 3, () -> run(new QueueOp.Redrive("other", QueueOp.Redrive.MAX_STEP)));
+        measure("drop of" + what, 1, () -> run(new QueueOp.Drop()));
+        run(new QueueOp.Configure(SETTINGS));
     }
 
     private void look() throws Exception {

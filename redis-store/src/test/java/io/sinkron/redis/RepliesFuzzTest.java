@@ -85,6 +85,7 @@ class RepliesFuzzTest {
                         QueueCalls.byQueue(new ArrayList<>(list));
                     }
                     QueueReplies.isOutOfMemory(reply);
+                    QueueReplies.receiptsDone(List.of("first", "second"), reply);
                     QueueAnswer answer = reader.read(operation, reply, null);
                     QueueReplies.nextPosition(operation, reply, answer);
                     if (reply instanceof List<?> list) {
