@@ -138,23 +138,32 @@ final class SimulatedFile {
         }
     }
 
-    /** Some sectors of the write arrive: half of the time those before a point, else any. */
+    /**
+     * Some sectors of the write arrive: half of the time those before a point, else any. Sectors that it leaves as they
+     * are need no choice, so a search through all outcomes doesn't repeat itself.
+     */
     private void tear(Change change, RandomGenerator random) {
         if (change.bytes == null) {
             return;
         }
         int end = change.offset + change.bytes.length;
         resizeDurable(Math.max(durableSize, end));
-        boolean isPrefix = random.nextBoolean();
-        int sectors = (end - 1) / SECTOR_BYTES - change.offset / SECTOR_BYTES + 1;
-        int until = random.nextInt(sectors + 1);
-        int sector = 0;
-        for (int from = change.offset; from < end; sector++) {
+        List<Change> sectors = new ArrayList<>();
+        for (int from = change.offset; from < end; ) {
             int to = Math.min(end, (from / SECTOR_BYTES + 1) * SECTOR_BYTES);
-            if (isPrefix ? sector < until : random.nextBoolean()) {
-                durable.write(from, change.bytes, from - change.offset, to - from);
+            byte[] bytes = Arrays.copyOfRange(change.bytes, from - change.offset, to - change.offset);
+            if (!Arrays.equals(bytes, durable.read(from, to))) {
+                sectors.add(new Change(from, bytes));
             }
             from = to;
+        }
+        boolean isPrefix = random.nextBoolean();
+        int until = isPrefix ? random.nextInt(sectors.size() + 1) : 0;
+        for (int i = 0; i < sectors.size(); i++) {
+            Change sector = sectors.get(i);
+            if (isPrefix ? i < until : random.nextBoolean()) {
+                durable.write(sector.offset, sector.bytes, 0, sector.bytes.length);
+            }
         }
     }
 

@@ -82,7 +82,7 @@ class LogCrashEnumerationTest {
 
     @Test
     void aBatchThatRollsAndOneThatIsLongerThanASegment() throws IOException {
-        enumerate(33, log -> {
+        enumerate(37, log -> {
             log.append(batch(1, 0, list(1, 2, 1)));
             log.append(large(3, 3000));
             log.sync();
@@ -97,7 +97,7 @@ class LogCrashEnumerationTest {
     // covers raft BUG-61
     @Test
     void snapshotsOfTheLogAndAheadOfIt() throws IOException {
-        enumerate(37, log -> {
+        enumerate(38, log -> {
             log.append(batch(1, 0, list(1, 6, 1)));
             log.sync();
             log.append(entries(7, 7, 1));
@@ -110,7 +110,7 @@ class LogCrashEnumerationTest {
 
     @Test
     void snapshotsWrittenBesideTheLogSavedAndNot() throws IOException {
-        enumerate(30, log -> {
+        enumerate(48, log -> {
             log.append(batch(1, 0, list(1, 6, 1)));
             log.sync();
             Optional<StoredSnapshot> written = log.write(snapshot(4, 1));
