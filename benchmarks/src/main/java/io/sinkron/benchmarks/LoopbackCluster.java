@@ -24,7 +24,7 @@ public final class LoopbackCluster implements AutoCloseable {
     private final List<Integer> ports;
     private final Path directory;
 
-    /** Starts the nodes and waits until they serve. */
+    /** Starts the nodes and waits until they serve. The first one leads. */
     public LoopbackCluster(int size, Consumer<Sinkron.Builder> more) throws IOException {
         directory = Files.createTempDirectory("sinkron-benchmark");
         ports = freePorts(size);
@@ -39,6 +39,10 @@ public final class LoopbackCluster implements AutoCloseable {
             nodes.add(builder.start());
         }
         nodes.forEach(node -> node.whenReady().toCompletableFuture().join());
+        // The same roles in every run: a queue's owner may lead or follow, which changes its figures.
+        if (leader() != nodes.get(0)) {
+            nodes.get(0).cluster().transferLeadership("n1");
+        }
     }
 
     /** Returns the members n1, n2 and so on, with these ports. */

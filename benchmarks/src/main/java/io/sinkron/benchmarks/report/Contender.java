@@ -11,6 +11,15 @@ public interface Contender extends AutoCloseable {
     /** A stage that is complete. */
     CompletionStage<?> DONE = CompletableFuture.completedFuture(null);
 
+    /** The number of locks or keys over which work is spread. */
+    int KEYS = 1_024;
+
+    /** The length of a message or value. */
+    int VALUE_BYTES = 100;
+
+    /** The most callers of work that gives each one a queue or connection. */
+    int CALLERS = 256;
+
     /** The number of operations that {@link #prepare} prepares. */
     int ROUND = 4_096;
 

@@ -47,17 +47,11 @@ record Contest(
     /** Returns the contests of Sinkron with itself at several sizes. They need 20 GiB of memory. */
     static List<Contest> growth() {
         return List.of(
-                growth(
-                        "locks",
-                        "Lock and unlock beside locks that stay held",
-                        Sinkrons.AmongHeldLocks.class,
-                        6,
-                        1,
-                        1_000_000),
+                growth("locks", "Lock and unlock beside locks that stay held", Locks.AmongHeld.class, 6, 1, 1_000_000),
                 growth(
                         "queues",
                         "Send, receive and acknowledge, spread over all queues",
-                        Sinkrons.ManyQueues.class,
+                        Queues.ManyQueues.class,
                         1,
                         1,
                         100,
@@ -65,11 +59,11 @@ record Contest(
                 growth(
                         "lines",
                         "Write and read a line of a full cache, on one node",
-                        Sinkrons.ManyLines.class,
+                        Caches.ManyLines.class,
                         9,
                         100_000,
                         5_000_000),
-                growth("nodes", "Lock and unlock in larger clusters", Sinkrons.ManyNodes.class, 1, 3, 5, 7));
+                growth("nodes", "Lock and unlock in larger clusters", Locks.ManyNodes.class, 1, 3, 5, 7));
     }
 
     private static Contest growth(
@@ -82,7 +76,7 @@ record Contest(
     }
 
     private static Contest locks() {
-        Entry ours = Entry.of("Sinkron", Sinkrons.Locks.class, ON_DISKS + ", fenced");
+        Entry ours = Entry.of("Sinkron", Locks.Pairs.class, ON_DISKS + ", fenced");
         Entry hazelcast = Entry.peer("Hazelcast CP", "HazelcastLocks", "in the memory of a majority, fenced");
         Entry redisson = Entry.peer("Redisson", "RedissonLocks", IN_REDIS);
         Entry jgroups = Entry.peer("jgroups-raft, one command", "JGroupsCounter", "a counter " + ON_DISKS);
@@ -97,7 +91,7 @@ record Contest(
     }
 
     private static Contest deadlock() {
-        Entry ours = Entry.of("Sinkron", Sinkrons.Deadlocks.class, "the lock table alone");
+        Entry ours = Entry.of("Sinkron", Locks.Deadlocks.class, "the lock table alone");
         return new Contest("deadlock", "Refuse a deadlock of 10,000 owners", List.of(ours), List.of(1), false);
     }
 
@@ -108,32 +102,32 @@ record Contest(
     }
 
     private static Contest queues() {
-        Entry ours = Entry.of("Sinkron, replicated", Sinkrons.Queues.class, ON_DISKS);
-        Entry onRedis = Entry.of("Sinkron on Redis", Sinkrons.RedisQueues.class, IN_REDIS);
+        Entry ours = Entry.of("Sinkron, replicated", Queues.Cycles.class, ON_DISKS);
+        Entry onRedis = Entry.of("Sinkron on Redis", Queues.RedisQueues.class, IN_REDIS);
         Entry acknowledged =
                 Entry.peer("Redisson with ack", "RedissonAcknowledged", IN_REDIS + "; no timeouts or retries");
         Entry plain = Entry.peer("Redisson without ack", "RedissonQueues", IN_REDIS + "; lost if the consumer dies");
         return new Contest(
                 "queues",
                 "Send, receive and acknowledge a message of 100 bytes, 8 queues",
-                List.of(ours, onRedis, Entry.of(NO_STORE, Sinkrons.HeapQueues.class, IN_HEAP), acknowledged, plain),
+                List.of(ours, onRedis, Entry.of(NO_STORE, Queues.HeapQueues.class, IN_HEAP), acknowledged, plain),
                 WIDTHS,
                 true);
     }
 
     private static Contest ownQueues() {
-        Entry ours = Entry.of("Sinkron on Redis", Sinkrons.RedisOwnQueues.class, IN_REDIS);
+        Entry ours = Entry.of("Sinkron on Redis", Queues.RedisOwnQueues.class, IN_REDIS);
         Entry redisson = Entry.peer("Redisson with ack", "RedissonOwnQueues", IN_REDIS + "; no timeouts or retries");
         return new Contest(
                 "own-queues",
                 "Send, receive and acknowledge, a queue for each of 256 callers",
-                List.of(ours, Entry.of(NO_STORE, Sinkrons.HeapOwnQueues.class, IN_HEAP), redisson),
+                List.of(ours, Entry.of(NO_STORE, Queues.HeapOwnQueues.class, IN_HEAP), redisson),
                 List.of(256),
                 false);
     }
 
     private static Contest batches() {
-        Entry ours = Entry.of("Sinkron on Redis", Sinkrons.RedisBatches.class, IN_REDIS);
+        Entry ours = Entry.of("Sinkron on Redis", Queues.RedisBatches.class, IN_REDIS);
         Entry streams = Entry.of("Redis streams, Lettuce alone", RedisStreams.class, IN_REDIS);
         return new Contest(
                 "batches",
@@ -145,7 +139,7 @@ record Contest(
 
     private static Contest invalidations() {
         Entry ours = Entry.of(
-                "Sinkron", Sinkrons.Invalidations.class, "both copies are gone, and a second node has the value");
+                "Sinkron", Caches.Invalidations.class, "both copies are gone, and a second node has the value");
         Entry infinispan = Entry.peer(
                 "Infinispan, invalidation",
                 "InfinispanWrites$Invalidating",
@@ -167,7 +161,7 @@ record Contest(
                 "shared-writes",
                 "Write at one node, then read at the two others",
                 List.of(
-                        Entry.of("Sinkron", Sinkrons.SharedWrites.class, "linearizable; readers fetch the value"),
+                        Entry.of("Sinkron", Caches.SharedWrites.class, "linearizable; readers fetch the value"),
                         Entry.peer(
                                 "Infinispan, replicated",
                                 "InfinispanWrites$Replicating",
@@ -179,32 +173,31 @@ record Contest(
 
     private static Contest remoteReads() {
         Entry modified = Entry.of(
-                "Sinkron, modified elsewhere", Sinkrons.ModifiedReads.class, "from the writer, which writes it back");
-        Entry clean = Entry.of("Sinkron, clean", Sinkrons.CleanReads.class, "from main memory");
+                "Sinkron, modified elsewhere", Caches.ModifiedReads.class, "from the writer, which writes it back");
+        Entry clean = Entry.of("Sinkron, clean", Caches.CleanReads.class, "from main memory");
         return new Contest(
                 "misses", "Read a line that this node doesn't have", List.of(modified, clean), WIDTHS, false);
     }
 
     private static Contest clientLocks() {
-        Entry client = Entry.of("a client", Sinkrons.ClientLocks.class, ON_DISKS + ", through a follower");
-        Entry follower = Entry.of("a follower", Sinkrons.FollowerLocks.class, ON_DISKS);
+        Entry client = Entry.of("a client", Locks.AtClient.class, ON_DISKS + ", through a follower");
+        Entry follower = Entry.of("a follower", Locks.AtFollower.class, ON_DISKS);
         return new Contest(
                 "clients-locks", "Lock and unlock at a client", List.of(client, follower), List.of(1, 256), false, 1.3);
     }
 
     private static Contest clientHits() {
-        Entry client = Entry.of("a client", Sinkrons.ClientHits.class, "linearizable");
-        Entry caffeine = Entry.of("Caffeine", Sinkrons.CaffeineHits.class, "this process only");
+        Entry client = Entry.of("a client", Hits.AtClient.class, "linearizable");
+        Entry caffeine = Entry.of("Caffeine", Hits.OfCaffeine.class, "this process only");
         return new Contest(
                 "clients-hits", "1,000 hits of a client's cache", List.of(client, caffeine), List.of(1), false, 1.5);
     }
 
     private static Contest hits() {
-        Entry ours = Entry.of("Sinkron, named cache", Sinkrons.Hits.class, "linearizable");
-        Entry ticks = Entry.of(
-                "Sinkron, ReadMode.TICK", Sinkrons.TickHits.class, "linearizable unless the process is paused");
-        Entry caffeine = Entry.of("Caffeine", Sinkrons.CaffeineHits.class, "this process only");
-        Entry map = Entry.of("ConcurrentHashMap", Sinkrons.MapHits.class, "this process only");
+        Entry ours = Entry.of("Sinkron, named cache", Hits.Strict.class, "linearizable");
+        Entry ticks = Entry.of("Sinkron, ReadMode.TICK", Hits.Tick.class, "linearizable unless the process is paused");
+        Entry caffeine = Entry.of("Caffeine", Hits.OfCaffeine.class, "this process only");
+        Entry map = Entry.of("ConcurrentHashMap", Hits.OfMap.class, "this process only");
         return new Contest(
                 "hits", "1,000 hits of a local cache", List.of(ours, ticks, caffeine, map), List.of(1), false);
     }

@@ -42,7 +42,7 @@ final class RedisMemory {
             RedisCommands<String, byte[]> redis = client.connect(
                             RedisCodec.of(StringCodec.ASCII, ByteArrayCodec.INSTANCE))
                     .sync();
-            byte[][] values = Collections.nCopies(BATCH, Sinkrons.VALUE).toArray(byte[][]::new);
+            byte[][] values = Collections.nCopies(BATCH, OnCluster.VALUE).toArray(byte[][]::new);
             bytes.put("a list, as Redisson's queues", each(redis, i -> redis.rpush(QUEUE, values)));
             redis.del(QUEUE);
             bytes.put("a stream", each(redis, i -> {
@@ -54,7 +54,7 @@ final class RedisMemory {
             // The last one, as Redis frees a dropped queue in the background.
             QueueStore store = stores.queueStore();
             run(store, new QueueOp.Claim());
-            List<NewMessage> messages = Collections.nCopies(BATCH, NewMessage.of(Bytes.wrap(Sinkrons.VALUE)));
+            List<NewMessage> messages = Collections.nCopies(BATCH, NewMessage.of(Bytes.wrap(OnCluster.VALUE)));
             bytes.put(OURS, each(redis, i -> {
                 Bytes nonce = Bytes.wrap(ByteBuffer.allocate(16).putLong(i).array());
                 run(store, new QueueOp.Enqueue(messages, Optional.empty(), nonce));

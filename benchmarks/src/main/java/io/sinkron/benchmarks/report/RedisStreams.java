@@ -26,11 +26,11 @@ public final class RedisStreams implements Contender {
     private final RedisAsyncCommands<String, byte[]> redis = client.connect(
                     RedisCodec.of(StringCodec.ASCII, ByteArrayCodec.INSTANCE))
             .async();
-    private final OwnQueues streams = new OwnQueues(Sinkrons.CALLERS);
+    private final OwnQueues streams = new OwnQueues(CALLERS);
 
     /** Creates the streams and their groups. */
     public RedisStreams() {
-        for (int i = 0; i < Sinkrons.CALLERS; i++) {
+        for (int i = 0; i < CALLERS; i++) {
             redis.xgroupCreate(StreamOffset.from(name(i), "0-0"), GROUP, XGroupCreateArgs.Builder.mkstream())
                     .toCompletableFuture()
                     .join();
@@ -49,13 +49,13 @@ public final class RedisStreams implements Contender {
     @SuppressWarnings("unchecked") // the library's method takes any number of generic offsets
     private CompletionStage<?> cycle(String stream) {
         List<RedisFuture<String>> sent = new ArrayList<>();
-        for (int i = 0; i < Sinkrons.BATCH; i++) {
-            sent.add(redis.xadd(stream, Map.of("m", Sinkrons.VALUE)));
+        for (int i = 0; i < Queues.BATCH; i++) {
+            sent.add(redis.xadd(stream, Map.of("m", OnCluster.VALUE)));
         }
         return CompletableFuture.allOf(
                         sent.stream().map(RedisFuture::toCompletableFuture).toArray(CompletableFuture[]::new))
                 .thenCompose(all -> redis.xreadgroup(
-                        CONSUMER, XReadArgs.Builder.count(Sinkrons.BATCH), StreamOffset.lastConsumed(stream)))
+                        CONSUMER, XReadArgs.Builder.count(Queues.BATCH), StreamOffset.lastConsumed(stream)))
                 .thenCompose(messages -> {
                     String[] ids = messages.stream().map(StreamMessage::getId).toArray(String[]::new);
                     redis.xack(stream, GROUP, ids);

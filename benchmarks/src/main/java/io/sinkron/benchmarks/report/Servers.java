@@ -162,7 +162,7 @@ public final class Servers implements AutoCloseable {
             while (!idle.isEmpty()) {
                 idle.remove().close();
             }
-            for (int i = 0; i < Sinkrons.CALLERS; i++) {
+            for (int i = 0; i < CALLERS; i++) {
                 idle.add(new Connection(servers.ports.get(i % NODES)));
             }
         }
@@ -217,7 +217,7 @@ public final class Servers implements AutoCloseable {
 
         @Override
         public CompletionStage<?> operate(long number) throws IOException {
-            String lock = "POST /locks/lock-" + number % Sinkrons.LOCKS;
+            String lock = "POST /locks/lock-" + number % KEYS;
             String owner = "{" + session + ",\"owner\":\"worker-" + number + "\",";
             String granted = call(lock + "/acquire", owner + "\"mode\":\"exclusive\",\"wait_ms\":30000}");
             call(lock + "/release", owner + member("token", granted) + "}");

@@ -1,0 +1,197 @@
+package io.sinkron.benchmarks.report;
+
+import io.sinkron.Bytes;
+import io.sinkron.Codec;
+import io.sinkron.Sinkron;
+import io.sinkron.queue.ClientQueues;
+import io.sinkron.queue.ClientQueues.ClientMessage;
+import io.sinkron.queue.Message;
+import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.QueueConsumer;
+import io.sinkron.redis.RedisOptions;
+import io.sinkron.redis.RedisStores;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+
+/** Sinkron's queues. */
+@NullMarked
+public final class Queues {
+    private static final int QUEUES = 8;
+
+    /** Messages that are sent, received and acknowledged together. */
+    static final int BATCH = 64;
+
+    private Queues() {}
+
+    /** Returns each node's handles of the queues. */
+    private static List<List<MessageQueue<byte[]>>> open(List<Sinkron> nodes, int count) {
+        return nodes.stream()
+                .map(node -> IntStream.range(0, count)
+                        .mapToObj(i -> node.queue("queue-" + i, Codec.bytes()))
+                        .toList())
+                .toList();
+    }
+
+    /** Sends a message, receives one and acknowledges it. */
+    private abstract static class QueueCycles extends OnCluster {
+        private final List<List<MessageQueue<byte[]>>> queues;
+
+        QueueCycles(int count, Consumer<Sinkron.Builder> more) throws IOException {
+            super(more);
+            queues = open(nodes(), count);
+        }
+
+        @Override
+        public CompletionStage<?> operate(long number) {
+            return cycle(number, (int) (number % queues.get(0).size()));
+        }
+
+        CompletionStage<?> cycle(long number, int index) {
+            MessageQueue<byte[]> queue =
+                    queues.get((int) (number % queues.size())).get(index);
+            return queue.sendAsync(Message.of(VALUE), PATIENT)
+                    .thenCompose(sent -> queue.receiveAsync(1, Duration.ofSeconds(10), PATIENT))
+                    .thenCompose(received -> received.get(0).ackAsync());
+        }
+    }
+
+    /** Queues in the cluster's own store. */
+    public static final class Cycles extends QueueCycles {
+        /** Starts the nodes. */
+        public Cycles() throws IOException {
+            super(QUEUES, builder -> {});
+        }
+    }
+
+    /** Any number of queues in the cluster's own store. */
+    public static final class ManyQueues extends QueueCycles {
+        /** Starts the nodes and uses each queue once. */
+        public ManyQueues(int count) throws IOException {
+            super(count, builder -> {});
+            Contender.forEach(count, this::operate);
+        }
+    }
+
+    /**
+     * Producers on all nodes, and one subscription with default options for each queue. An operation ends when the
+     * handler has its message.
+     */
+    public static final class Subscriptions extends OnCluster {
+        private final Handovers handovers = new Handovers();
+        private final List<List<MessageQueue<byte[]>>> queues;
+        private final List<QueueConsumer> consumers = new ArrayList<>();
+
+        /** Starts the nodes, which subscribe in turn, beginning with a follower. */
+        public Subscriptions(int count) throws IOException {
+            super(builder -> {});
+            queues = open(nodes(), count);
+            for (int i = 0; i < count; i++) {
+                MessageQueue<byte[]> queue = queues.get((i + 1) % queues.size()).get(i);
+                consumers.add(queue.subscribe(delivery -> handovers.handle(delivery.value())));
+            }
+        }
+
+        @Override
+        public CompletionStage<?> operate(long number) {
+            MessageQueue<byte[]> queue =
+                    queues.get((int) (number % queues.size())).get((int) (number / queues.size() % consumers.size()));
+            return handovers.send(number, value -> queue.sendAsync(Message.of(value), PATIENT));
+        }
+
+        @Override
+        public void close() throws IOException {
+            consumers.forEach(QueueConsumer::close);
+            super.close();
+        }
+    }
+
+    /** A key prefix belongs to one cluster, and each contender is a process and a cluster of its own. */
+    private static void useRedis(Sinkron.Builder builder) {
+        RedisOptions options = RedisOptions.DEFAULT.withPrefix(
+                "benchmark-" + ProcessHandle.current().pid());
+        try {
+            builder.queueStore(RedisStores.connect(System.getProperty("sinkron.redis"), options)
+                    .queueStore());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Queues in Redis. */
+    public static final class RedisQueues extends QueueCycles {
+        /** Starts the nodes. */
+        public RedisQueues() throws IOException {
+            super(QUEUES, Queues::useRedis);
+        }
+    }
+
+    /** Queues in a store that costs next to nothing. */
+    public static final class HeapQueues extends QueueCycles {
+        /** Starts the nodes. */
+        public HeapQueues() throws IOException {
+            super(QUEUES, builder -> builder.queueStore(new HeapQueueStore()));
+        }
+    }
+
+    /** A queue for each caller. */
+    private abstract static class OwnQueueCycles extends QueueCycles {
+        private final OwnQueues own = new OwnQueues(CALLERS);
+
+        OwnQueueCycles(Consumer<Sinkron.Builder> more) throws IOException {
+            super(CALLERS, more);
+        }
+
+        @Override
+        public CompletionStage<?> operate(long number) {
+            return own.run(i -> cycle(number, i));
+        }
+    }
+
+    /** Queues in Redis, one for each caller. */
+    public static final class RedisOwnQueues extends OwnQueueCycles {
+        /** Starts the nodes. */
+        public RedisOwnQueues() throws IOException {
+            super(Queues::useRedis);
+        }
+    }
+
+    /** Queues in a store that costs next to nothing, one for each caller. */
+    public static final class HeapOwnQueues extends OwnQueueCycles {
+        /** Starts the nodes. */
+        public HeapOwnQueues() throws IOException {
+            super(builder -> builder.queueStore(new HeapQueueStore()));
+        }
+    }
+
+    /** Queues in Redis, for {@link #BATCH} messages at a time. */
+    public static final class RedisBatches extends OnCluster {
+        private static final List<Message<Bytes>> MESSAGES = Collections.nCopies(BATCH, Message.of(Bytes.wrap(VALUE)));
+
+        private final OwnQueues own = new OwnQueues(CALLERS);
+
+        /** Starts the nodes. */
+        public RedisBatches() throws IOException {
+            super(Queues::useRedis);
+        }
+
+        @Override
+        public CompletionStage<?> operate(long number) {
+            ClientQueues queues = node(number).queues().clientQueues();
+            return own.run(i -> queues.enqueueAsync("batches-" + i, MESSAGES, PATIENT)
+                    .thenCompose(sent -> queues.dequeueAsync(
+                            "batches-" + i, BATCH, Duration.ofSeconds(10), Duration.ZERO, "", PATIENT))
+                    .thenCompose(received -> queues.ackAsync(
+                            "batches-" + i,
+                            received.stream().map(ClientMessage::receipt).toList(),
+                            PATIENT)));
+        }
+    }
+}
