@@ -344,7 +344,7 @@ final class MemberLink {
 
     /** Gives up on a member and on attempts that are silent. */
     void tick(long heardUntil, long now) {
-        search.expire(heardUntil, now);
+        search.tick(heardUntil, now);
         if (isConnected() && liveness.isSilent(heardUntil, now)) {
             leave("it was silent for " + liveness.patience(now) / 1_000_000 + " ms", false, now);
         }

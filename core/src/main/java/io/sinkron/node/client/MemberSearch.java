@@ -32,6 +32,9 @@ final class MemberSearch {
     private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(25).toNanos();
     private static final int MAX_DOUBLINGS = 4;
 
+    /** The time between two pings of an unanswered greeting. Only an end that sends learns of a lost connection. */
+    private static final long PING_NANOS = Duration.ofMillis(250).toNanos();
+
     private final ClientOptions options;
     private final RandomGenerator random;
     private final Outputs outputs;
@@ -43,6 +46,7 @@ final class MemberSearch {
 
     private long lastConnection;
     private long nextNanos;
+    private long pingAtNanos;
     private int rounds;
 
     /** The state of an attempt. */
@@ -133,6 +137,7 @@ final class MemberSearch {
                 return attempt;
             }
             outputs.add(new NodeEffect.Tell(connection, new ClientMessage.Hello(options.self())));
+            pingAtNanos = now + PING_NANOS;
             return new Attempt(attempt.address, Stage.GREETED, now);
         });
     }
@@ -174,11 +179,15 @@ final class MemberSearch {
         nextNanos = untried.isEmpty() ? now + pause + random.nextLong(pause) : now;
     }
 
-    /** Closes the attempts that have taken too long. */
-    void expire(long heardUntil, long now) {
+    /** Closes the attempts that have taken too long, and pings those that wait for their welcome. */
+    void tick(long heardUntil, long now) {
+        boolean isPingDue = now - pingAtNanos >= 0;
         for (Map.Entry<Long, Attempt> each : List.copyOf(attempts.entrySet())) {
             if (heardUntil - each.getValue().endNanos() >= 0) {
                 failed(each.getKey(), "no answer", now);
+            } else if (isPingDue && each.getValue().stage == Stage.GREETED) {
+                outputs.add(new NodeEffect.Tell(each.getKey(), new ClientMessage.Ping(now)));
+                pingAtNanos = now + PING_NANOS;
             }
         }
     }
@@ -187,11 +196,12 @@ final class MemberSearch {
         return !attempts.isEmpty();
     }
 
-    /** Returns when {@link #search} or {@link #expire} is next needed. */
+    /** Returns when {@link #search} or {@link #tick} is next needed. */
     long deadline(boolean isSearching, long far) {
         long first = isSearching && nextNanos - far < 0 ? nextNanos : far;
         for (Attempt attempt : attempts.values()) {
             first = attempt.endNanos() - first < 0 ? attempt.endNanos() : first;
+            first = attempt.stage == Stage.GREETED && pingAtNanos - first < 0 ? pingAtNanos : first;
         }
         return first;
     }

@@ -126,6 +126,10 @@ public final class ServedClients implements Outputs.Clients {
         client.heardNanos = now;
         connections.put(client.connection, client);
         Message message = arrived.message();
+        if (client.stage == ServedClient.Stage.GREETED && message instanceof ClientMessage.Ping) {
+            // The client only probes its connection; the welcome answers it.
+            return;
+        }
         boolean isWelcome = client.stage == ServedClient.Stage.SERVED || client.stage == ServedClient.Stage.LEAVING;
         if (client.stage == ServedClient.Stage.NEW
                 && message instanceof ClientMessage.Hello hello

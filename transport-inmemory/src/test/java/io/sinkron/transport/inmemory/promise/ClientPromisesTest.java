@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
+import io.sinkron.NodeId;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.cluster.NodeStatus.StateUse;
@@ -20,6 +21,7 @@ import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
+import io.sinkron.transport.inmemory.sim.world.SimulatedConnections;
 import io.sinkron.transport.inmemory.sim.world.SimulatedHost.Stopped;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -172,6 +174,23 @@ class ClientPromisesTest {
                     .toList();
             assertEquals(names.stream().sorted().toList(), sent);
         });
+    }
+
+    /** As a proxy that restarts, the network resets the connections, and only an end that sends learns of it. */
+    @Test
+    void aClientNoticesThatItsGreetingsWereLost() {
+        NodeId id = cluster.host(client).id();
+        SimulatedConnections connections = cluster.network().connections();
+        cluster.memberOf(client);
+        IntStream.range(0, 3).forEach(member -> cluster.host(member).pause(2_000_000_000L, Stopped.LOOP));
+        connections.reset(id, true);
+        cluster.until(() -> connections.peersOf(id).size() == 3);
+        cluster.pass(Duration.ofMillis(10));
+        assertFalse(cluster.node(client).cluster().isReady());
+        connections.reset(id, false);
+        Duration began = cluster.now();
+        cluster.memberOf(client);
+        assertBetween(Duration.ZERO, Duration.ofSeconds(2), cluster.now().minus(began));
     }
 
     @Test
