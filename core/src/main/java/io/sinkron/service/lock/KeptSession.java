@@ -28,11 +28,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,6 +65,7 @@ public final class KeptSession {
     private final CompletableFuture<Void> over = new CompletableFuture<>();
     private final LossNotice endNotice;
     private final Candidates candidates = new Candidates();
+    private final Set<Function<KeptSession, CompletableFuture<Void>>> dependents = new CopyOnWriteArraySet<>();
     /** Done when the holders have been told of the session's end. */
     private final CompletableFuture<Void> told = new CompletableFuture<>();
     /** Done when the session is lost, or the cluster knows that it is closed. */
@@ -187,7 +191,9 @@ public final class KeptSession {
     private void tellHolders() {
         cancelKeepAlive.run();
         cancelWatch.run();
-        List<CompletableFuture<Void>> stopping = new ArrayList<>(List.of(candidates.end(), endNotice.tell()));
+        List<CompletableFuture<Void>> stopping = new ArrayList<>();
+        dependents.forEach(dependent -> stopping.add(dependent.apply(this)));
+        stopping.addAll(List.of(candidates.end(), endNotice.tell()));
         for (Handle handle : held.values()) {
             stopping.add(handle.lose());
             handle.release();
@@ -514,7 +520,7 @@ public final class KeptSession {
         return !over.isDone() && validUntilNanos - platform.nanos() > 0;
     }
 
-    /** The application's side of {@link #over}. */
+    /** Done when the session is over, on the application's threads; fails if it was lost. */
     CompletableFuture<Void> whenOver() {
         if (over.isDone()) {
             return calls.outside(over);
@@ -537,9 +543,12 @@ public final class KeptSession {
         platform.awaitUninterruptibly(release(), until - platform.nanos());
     }
 
-    /** Done when the session is over, on the library's threads; fails if it was lost. */
-    public CompletableFuture<Void> over() {
-        return over;
+    /**
+     * Runs a step of the library at the session's end, unless that has passed. A close waits for the step's future as
+     * it does for the holders. Adding the same step again has no effect.
+     */
+    public void onEnd(Function<KeptSession, CompletableFuture<Void>> step) {
+        dependents.add(step);
     }
 
     /** Done when the session is lost, or the cluster knows that it is closed. */

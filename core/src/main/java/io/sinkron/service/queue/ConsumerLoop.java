@@ -188,8 +188,14 @@ final class ConsumerLoop<T> implements QueueConsumer {
         returning--;
     }
 
+    /** Whether a stopped consumer holds only the messages of its running handlers. */
     private boolean isSettled() {
-        return unwanted.isEmpty() && returning == 0 && settlements.isIdle();
+        // A busy thread without a running handler still confirms its message, or hands in the result.
+        return receiving == null
+                && busyThreads == running.count()
+                && unwanted.isEmpty()
+                && returning == 0
+                && settlements.isIdle();
     }
 
     /** Returns the next message for a handler, or null. Gives all back if it has waited too long. */
@@ -482,6 +488,10 @@ final class ConsumerLoop<T> implements QueueConsumer {
         return options.closeTimeout();
     }
 
+    boolean isBoundTo(KeptSession other) {
+        return options.session().filter(bound -> bound.id().equals(other.id())).isPresent();
+    }
+
     /** Begins no more handlers, and gives back the messages that wait. */
     void stop() {
         synchronized (this) {
@@ -506,6 +516,12 @@ final class ConsumerLoop<T> implements QueueConsumer {
     /** Waits until the queue has taken the results of the handlers that have ended, at most until that time. */
     void awaitSettled(long endNanos) {
         await(this::isSettled, endNanos);
+    }
+
+    /** As {@link #awaitSettled}, without a time limit. Completes on the library's threads. */
+    synchronized CompletableFuture<Void> whenSettled() {
+        CompletableFuture<Void> change = progress.next();
+        return isSettled() ? CompletableFuture.completedFuture(null) : change.thenCompose(changed -> whenSettled());
     }
 
     private boolean await(BooleanSupplier condition, long endNanos) {

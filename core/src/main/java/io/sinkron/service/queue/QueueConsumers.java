@@ -20,7 +20,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -31,8 +30,8 @@ public final class QueueConsumers {
     private final Sessions sessions;
     private final Set<ConsumerLoop<?>> open = new CopyOnWriteArraySet<>();
 
-    /** Sessions whose end is reported to the consumers. Once for each, so that a session doesn't keep closed consumers in memory. */
-    private final Set<KeptSession> watched = ConcurrentHashMap.newKeySet();
+    /** One step for all consumers, so that a session doesn't keep closed ones in memory. */
+    private final Function<KeptSession, CompletableFuture<Void>> atSessionEnd = this::sessionOver;
 
     private boolean isClosed;
 
@@ -82,13 +81,22 @@ public final class QueueConsumers {
     }
 
     private KeptSession watch(KeptSession session) {
-        if (watched.add(session)) {
-            session.over().whenComplete((closed, lost) -> {
-                watched.remove(session);
-                open.forEach(consumer -> consumer.sessionOver(session));
-            });
-        }
+        session.onEnd(atSessionEnd);
         return session;
+    }
+
+    /**
+     * Tells the consumers of a session's end. Done when those that are bound to it have settled: its end at the cluster
+     * would count a confirmed message that no handler has begun, and deliver a handled one again. The node's own session
+     * is closed after {@link #close}.
+     */
+    private CompletableFuture<Void> sessionOver(KeptSession session) {
+        List<ConsumerLoop<?>> all = List.copyOf(open);
+        all.forEach(consumer -> consumer.sessionOver(session));
+        return CompletableFuture.allOf(all.stream()
+                .filter(consumer -> consumer.isBoundTo(session))
+                .map(ConsumerLoop::whenSettled)
+                .toArray(CompletableFuture<?>[]::new));
     }
 
     /**

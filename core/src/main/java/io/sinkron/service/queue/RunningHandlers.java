@@ -92,6 +92,11 @@ final class RunningHandlers {
         this.alarm = new Alarm(platform, this::check);
     }
 
+    /** Returns how many handlers run. */
+    synchronized int count() {
+        return runs.size();
+    }
+
     /** Returns how many handlers have run for longer than a message may wait. */
     synchronized int slowCount() {
         return slowCount;

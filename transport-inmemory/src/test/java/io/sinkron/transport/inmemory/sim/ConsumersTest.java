@@ -13,6 +13,7 @@ import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.UnavailableException;
+import io.sinkron.lock.LockSession;
 import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
@@ -465,6 +466,39 @@ class ConsumersTest {
                     () -> closed.queue("a", Codec.utf8()).subscribe(this::note));
             assertEquals(1, node(0).queues().status("a").stats().acked());
             assertEquals(2, node(0).queues().status("b").stats().ready());
+        });
+    }
+
+    /** The close meets each step: a receive, a confirmation, acknowledgements under way and gathered ones. */
+    @ParameterizedTest
+    @CsvSource({"0, false", "2, false", "1, true"})
+    void aClosedSessionEndsAfterItsConsumerHasSettledAndGivenBack(int worker, boolean isOutside) {
+        int messages = 20;
+        nodes = 3;
+        hasStoreOutside = isOutside;
+        play(() -> {
+            for (int micros = 0; micros < 8_000; micros += 500) {
+                begun.clear();
+                Duration untilTheClose = Duration.ofNanos(micros * 1_000L);
+                jobs().sendAll(numbered(messages));
+                runAt(worker, () -> {
+                    try (LockSession session = node(worker).locks().openSession()) {
+                        queueAt(worker).subscribe(this::note, DEFAULTS.session(session));
+                        process(worker).sleep(untilTheClose);
+                    }
+                });
+                sleep(50);
+                List<Delivery<String>> rest = jobs().receive(messages, Duration.ZERO);
+                while (!rest.isEmpty()) {
+                    for (Delivery<String> job : rest) {
+                        assertEquals(1, job.attempt(), job + " after a close at " + untilTheClose);
+                        note(job);
+                        var unused = job.ackAsync();
+                    }
+                    rest = jobs().receive(messages, Duration.ZERO);
+                }
+                assertEquals(messages, begun.size(), "each is handled once after a close at " + untilTheClose);
+            }
         });
     }
 
