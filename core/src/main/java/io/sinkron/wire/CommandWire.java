@@ -56,16 +56,6 @@ public final class CommandWire {
         }
     }
 
-    /** Whether these bytes are a command that this release knows. */
-    public static boolean isKnown(Bytes bytes) {
-        try {
-            decode(bytes);
-            return true;
-        } catch (MalformedMessageException unknown) {
-            return false;
-        }
-    }
-
     /**
      * Returns the command in these bytes.
      *

@@ -8,6 +8,7 @@ import io.sinkron.machine.raft.RaftMessage.AppendAccepted;
 import io.sinkron.machine.raft.RaftMessage.AppendEntries;
 import io.sinkron.machine.raft.RaftMessage.AppendRejected;
 import io.sinkron.machine.raft.RaftMessage.Campaign;
+import io.sinkron.machine.raft.RaftMessage.CommitNotice;
 import io.sinkron.machine.raft.RaftMessage.InstallSnapshot;
 import io.sinkron.machine.raft.RaftMessage.InstallSnapshotResponse;
 import io.sinkron.machine.raft.RaftMessage.PreVoteRequest;
@@ -48,6 +49,7 @@ public final class RaftWire {
     private static final int TIMEOUT_NOW = 10;
     private static final int READ_REQUEST = 11;
     private static final int READ_RESPONSE = 12;
+    private static final int COMMIT_NOTICE = 13;
     private static final int PROPOSALS = 31;
 
     private static final Campaign[] CAMPAIGNS = Campaign.values();
@@ -79,6 +81,11 @@ public final class RaftWire {
                     .signed(m.round())
                     .varint(m.verifiedIndex())
                     .varint(m.durableIndex())
+                    .signed(m.identity());
+        } else if (message instanceof CommitNotice m) {
+            begin(out, COMMIT_NOTICE, m)
+                    .varint(m.commitIndex())
+                    .varint(m.offeredIndex())
                     .signed(m.identity());
         } else if (message instanceof AppendRejected m) {
             begin(out, APPEND_REJECTED, m).signed(m.round()).varint(m.prevIndex());
@@ -192,6 +199,7 @@ public final class RaftWire {
             case APPEND_ENTRIES -> readAppend(term, in);
             case APPEND_ACCEPTED ->
                 new AppendAccepted(term, in.signed(), number("index", in), number("index", in), in.signed());
+            case COMMIT_NOTICE -> new CommitNotice(term, number("index", in), number("index", in), in.signed());
             case APPEND_REJECTED ->
                 new AppendRejected(
                         term, in.signed(), number("index", in), number("index", in), number("term", in), in.signed());

@@ -1,14 +1,16 @@
 package io.sinkron.node;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
+import io.sinkron.NodeId;
 import io.sinkron.common.InvariantViolation;
+import io.sinkron.machine.raft.RaftMessage.Proposals;
 import io.sinkron.node.state.StateCodec;
 import io.sinkron.spi.LogEntry;
-import io.sinkron.wire.CommandWire;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Commands of a later release. */
@@ -25,6 +27,13 @@ class UnknownCommandTest {
 
     @Test
     void aLeaderWritesNoUnknownCommandIntoTheLog() {
-        assertFalse(CommandWire.isKnown(OF_A_LATER_RELEASE));
+        NodeGroup nodes = new NodeGroup(3, options -> options);
+        NodeId leading = nodes.leader();
+        nodes.advance(1_000_000_000L);
+        long before = nodes.node(leading).status().commitIndex();
+        NodeId sender = NodeId.of(leading.value().equals("n1") ? "n2" : "n1");
+        nodes.deliver(sender, leading, new Proposals(List.of(OF_A_LATER_RELEASE)));
+        nodes.settle();
+        assertEquals(before, nodes.node(leading).status().commitIndex());
     }
 }

@@ -1,7 +1,6 @@
 package io.sinkron.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.sinkron.Bytes;
@@ -10,6 +9,7 @@ import io.sinkron.Refusal;
 import io.sinkron.common.Command;
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
+import io.sinkron.machine.raft.RaftMessage.Proposals;
 import io.sinkron.node.state.ReplicatedState;
 import io.sinkron.node.state.StateCodec;
 import io.sinkron.node.state.StateImage;
@@ -60,7 +60,14 @@ class UnreadableCommandTest {
     /** A follower of release 0.1.0 sends such commands, and would stop at them. */
     @Test
     void aLeaderTakesNoneFromAFollower() {
-        assertFalse(CommandWire.isKnown(ENCODED));
+        NodeGroup nodes = new NodeGroup(3, options -> options);
+        NodeId leading = nodes.leader();
+        nodes.advance(1_000_000_000L);
+        long before = nodes.node(leading).status().commitIndex();
+        NodeId sender = NodeId.of(leading.value().equals("n1") ? "n2" : "n1");
+        nodes.deliver(sender, leading, new Proposals(List.of(ENCODED)));
+        nodes.settle();
+        assertEquals(before, nodes.node(leading).status().commitIndex());
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.sinkron.machine.raft.RaftMessage.AppendAccepted;
 import io.sinkron.machine.raft.RaftMessage.AppendEntries;
 import io.sinkron.machine.raft.RaftMessage.AppendRejected;
 import io.sinkron.machine.raft.RaftMessage.Campaign;
+import io.sinkron.machine.raft.RaftMessage.CommitNotice;
 import io.sinkron.machine.raft.RaftMessage.InstallSnapshot;
 import io.sinkron.machine.raft.RaftMessage.InstallSnapshotResponse;
 import io.sinkron.machine.raft.RaftMessage.PreVoteRequest;
@@ -60,7 +61,7 @@ class RaftWireProperties {
     private static Message draw(Random random) {
         long term = number(random);
         long round = random.nextLong();
-        return switch (random.nextInt(13)) {
+        return switch (random.nextInt(14)) {
             case 0 -> new PreVoteRequest(term, number(random), number(random), number(random));
             case 1 ->
                 new PreVoteResponse(
@@ -103,6 +104,7 @@ class RaftWireProperties {
             case 9 -> new TimeoutNow(term);
             case 10 -> new ReadRequest(term, number(random), number(random));
             case 11 -> new ReadResponse(term, number(random), number(random), random.nextInt(10) - 1);
+            case 12 -> new CommitNotice(term, number(random), number(random), random.nextLong());
             default -> {
                 List<Bytes> commands = new ArrayList<>();
                 for (int i = random.nextInt(5); i > 0; i--) {

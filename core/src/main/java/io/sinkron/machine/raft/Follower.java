@@ -8,6 +8,7 @@ import io.sinkron.machine.raft.RaftEffects.SnapshotRefusal;
 import io.sinkron.machine.raft.RaftMessage.AppendAccepted;
 import io.sinkron.machine.raft.RaftMessage.AppendEntries;
 import io.sinkron.machine.raft.RaftMessage.AppendRejected;
+import io.sinkron.machine.raft.RaftMessage.CommitNotice;
 import io.sinkron.machine.raft.RaftMessage.InstallSnapshot;
 import io.sinkron.machine.raft.RaftMessage.InstallSnapshotResponse;
 import io.sinkron.spi.LogEntry;
@@ -39,6 +40,9 @@ final class Follower {
     private final RaftState state;
     private SnapshotAssembly assembly;
     private long lastFile;
+    private long noticeTerm;
+    private long noticedCommit;
+    private long offeredIndex;
 
     Follower(RaftState state) {
         this.state = state;
@@ -75,6 +79,7 @@ final class Follower {
         long verified = prev + entries.size();
         // planted: own-14, raft-07
         state.commitTo(Math.min(message.commitIndex(), verified));
+        commitByNotices();
         if (entries.isEmpty()) {
             // A heartbeat must be answered without waiting for a slow disk. The answer reports how much is durable so
             // far.
@@ -84,6 +89,33 @@ final class Follower {
         } else {
             // planted: raft-08
             acknowledge(from, message.round(), verified);
+        }
+    }
+
+    /** Takes a notice of this term's leader. It is kept, because it may precede its entries or their write. */
+    void noticed(CommitNotice notice) {
+        if (noticeTerm != notice.term()) {
+            noticeTerm = notice.term();
+            noticedCommit = 0;
+            offeredIndex = 0;
+        }
+        noticedCommit = Math.max(noticedCommit, notice.commitIndex());
+        if (notice.identity() == identity()) {
+            offeredIndex = Math.max(offeredIndex, notice.offeredIndex());
+        }
+        commitByNotices();
+    }
+
+    /**
+     * Commits what the leader has committed, and what it has offered as far as this node's disk holds it. A log that
+     * ends with an entry of the leader's term is a prefix of the leader's, so a notice needs no previous entry.
+     */
+    void commitByNotices() {
+        RaftLog log = state.log();
+        if (noticeTerm == state.term() && log.lastTerm() == noticeTerm) {
+            // planted: lean-01
+            long held = Math.min(offeredIndex, state.stream().durableIndex());
+            state.commitTo(Math.max(held, Math.min(noticedCommit, log.lastIndex())));
         }
     }
 

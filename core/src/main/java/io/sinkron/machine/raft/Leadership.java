@@ -112,8 +112,20 @@ final class Leadership {
 
     /** Notes that this node's disk has completed a write. */
     void persisted() {
-        replication.advanceCommit();
+        replication.persisted();
         handOver();
+    }
+
+    void appendedLean() {
+        replication.appendedLean();
+    }
+
+    void awaitedBy(NodeId node, long index) {
+        replication.awaitedBy(node, index);
+    }
+
+    void awaitedByAll(long index) {
+        replication.awaitedByAll(index);
     }
 
     void read(long id) {
@@ -133,7 +145,7 @@ final class Leadership {
     }
 
     long deadline() {
-        long beat = replication.heartbeatDeadline();
+        long beat = replication.deadline();
         return successor.isPresent() && transferDeadline - beat < 0 ? transferDeadline : beat;
     }
 

@@ -12,6 +12,7 @@ import io.sinkron.machine.raft.RaftAnswers.Reconfigured;
 import io.sinkron.machine.raft.RaftAnswers.TransferStarted;
 import io.sinkron.machine.raft.RaftEffects.ReadDone;
 import io.sinkron.machine.raft.RaftMessage.AppendEntries;
+import io.sinkron.machine.raft.RaftMessage.CommitNotice;
 import io.sinkron.machine.raft.RaftMessage.InstallSnapshot;
 import io.sinkron.machine.raft.RaftMessage.PreVoteRequest;
 import io.sinkron.machine.raft.RaftMessage.PreVoteResponse;
@@ -172,6 +173,10 @@ public final class Raft {
             if (state.leader().equals(Optional.of(from))) {
                 election.campaignForTransfer();
             }
+        } else if (message instanceof CommitNotice notice) {
+            if (state.leader().equals(Optional.of(from))) {
+                follower.noticed(notice);
+            }
         } else if (message instanceof ReadResponse response) {
             reads.answered(response);
         } else if (leadership.isPresent()) {
@@ -245,6 +250,32 @@ public final class Raft {
     }
 
     /**
+     * Appends a command as {@link #propose} does, but as a <em>lean</em> entry. Only followers that wait for it
+     * ({@link #awaitedBy}) learn its commit at once, and they may apply it before the leader does. Every member must
+     * know {@link CommitNotice}.
+     */
+    public Proposed proposeLean(Bytes payload, long stampMillis, long now) {
+        Proposed proposed = propose(payload, stampMillis, now);
+        if (proposed instanceof Proposed.Accepted) {
+            leadership.orElseThrow().appendedLean();
+        }
+        return proposed;
+    }
+
+    /**
+     * Notes that a node waits for the commit of this index. If it is no member, all followers count as waiting, because
+     * any of them may act for it. No effect at a follower.
+     */
+    public void awaitedBy(NodeId node, long index) {
+        leadership.ifPresent(office -> office.awaitedBy(node, index));
+    }
+
+    /** Notes that all followers wait for the commit of this index. No effect at a follower. */
+    public void awaitedByAll(long index) {
+        leadership.ifPresent(office -> office.awaitedByAll(index));
+    }
+
+    /**
      * Begins a change of membership, which the leader then completes by itself. Wanted members that exist already, or
      * are about to be added, stay as they are. If nothing is left to do, the answer is {@link Reconfigured.Unchanged}.
      * Only members can be removed.
@@ -302,6 +333,8 @@ public final class Raft {
             endLeadershipIfOver();
         } else if (election.countOwnVote()) {
             lead();
+        } else {
+            follower.commitByNotices();
         }
     }
 

@@ -37,6 +37,7 @@ final class Replication {
     private final RaftState state;
     // planted: raft-15b.1
     private final Map<NodeId, Progress> peers = new LinkedHashMap<>();
+    private final LeanEntries lean;
     private final long firstIndex;
     private final long leaderSince;
     private long heartbeatDeadline;
@@ -50,6 +51,7 @@ final class Replication {
      */
     Replication(RaftState state, long lastRound) {
         this.state = state;
+        this.lean = new LeanEntries(state);
         this.lastRound = lastRound;
         this.firstIndex = state.log().lastIndex();
         this.leaderSince = state.now();
@@ -97,8 +99,42 @@ final class Replication {
         return firstIndex;
     }
 
-    long heartbeatDeadline() {
-        return heartbeatDeadline;
+    /** Returns when {@link #tick} is needed next. */
+    long deadline() {
+        return lean.deadline(heartbeatDeadline);
+    }
+
+    /** Marks the entry that was just appended as lean. */
+    void appendedLean() {
+        lean.appended();
+    }
+
+    /** Notes that a node waits for the commit of this index. For a node that isn't served, any follower may wait. */
+    void awaitedBy(NodeId node, long index) {
+        Progress peer = peers.get(node);
+        if (peer != null) {
+            peer.awaits(index);
+            isFillDue = true;
+        } else if (!node.equals(state.self())) {
+            awaitedByAll(index);
+        }
+    }
+
+    void awaitedByAll(long index) {
+        peers.values().forEach(peer -> peer.awaits(index));
+        isFillDue = true;
+    }
+
+    /** Returns the highest index that any node may have committed in this term. */
+    long highestCommit() {
+        // planted: lean-04
+        return Math.max(state.commitIndex(), lean.offered());
+    }
+
+    /** Notes that this node's disk has completed a write. */
+    void persisted() {
+        advanceCommit();
+        isFillDue |= lean.lastOrdinary() < state.log().lastIndex();
     }
 
     long lastRound() {
@@ -115,6 +151,7 @@ final class Replication {
     }
 
     void tick() {
+        isFillDue |= lean.tick(peers.values());
         if (state.now() - heartbeatDeadline >= 0) {
             heartbeatDeadline = state.now() + state.options().heartbeatNanos();
             for (Progress peer : peers.values()) {
@@ -300,7 +337,7 @@ final class Replication {
      * only up to an entry of this term. An older entry that a majority holds may still be overwritten (figure 3.7); it
      * is committed together with a later one of this term.
      */
-    void advanceCommit() {
+    private void advanceCommit() {
         // planted: own-21
         long agreed = state.configuration()
                 .agreed(voter -> voter.is(state.server()) ? state.stream().durableIndex() : matchOf(voter));
@@ -421,9 +458,10 @@ final class Replication {
             // agree, because it may overtake entries in flight.
             boolean isStalled = peer.next() - 1 > match && state.now() - peer.movedAt() >= stallNanos();
             heartbeat(peer, isStalled ? peer.next() - 1 : match);
-        } else if (!isSent && Math.min(state.commitIndex(), match) > peer.commitTold()) {
+        } else if (!isSent && peer.commitTold() < Math.min(lean.lastOrdinary(), Math.min(state.commitIndex(), match))) {
             heartbeat(peer, match);
         }
+        lean.announce(peer);
     }
 
     private long batchEnd(Progress peer, long maxBytes) {

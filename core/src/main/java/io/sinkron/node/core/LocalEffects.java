@@ -10,6 +10,7 @@ import io.sinkron.lock.LockOwner;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.node.Outputs;
 import io.sinkron.node.group.LeaderDuties;
+import io.sinkron.node.log.LeanCommands;
 import io.sinkron.node.log.Proposer;
 import io.sinkron.node.log.Purpose;
 import io.sinkron.node.relay.ServedClients;
@@ -27,6 +28,7 @@ final class LocalEffects implements StateSink {
     private final NodeId self;
     private final long incarnation;
     private final Proposer proposer;
+    private final LeanCommands lean;
     private final Services services;
     private final LeaderDuties duties;
     private final ServedClients clients;
@@ -38,6 +40,7 @@ final class LocalEffects implements StateSink {
             NodeId self,
             long incarnation,
             Proposer proposer,
+            LeanCommands lean,
             Services services,
             LeaderDuties duties,
             ServedClients clients,
@@ -45,6 +48,7 @@ final class LocalEffects implements StateSink {
         this.self = self;
         this.incarnation = incarnation;
         this.proposer = proposer;
+        this.lean = lean;
         this.services = services;
         this.duties = duties;
         this.clients = clients;
@@ -68,6 +72,7 @@ final class LocalEffects implements StateSink {
     @Override
     public void answered(CommandId id, Answer answer) {
         if (!isMine(id)) {
+            lean.affects(id);
             clients.commands().answered(id, answer);
             return;
         }
@@ -123,6 +128,7 @@ final class LocalEffects implements StateSink {
         if (isMine(grant)) {
             outputs.add(new NodeEffect.Loss.OfGrant(session, grant));
         } else {
+            lean.affects(grant);
             clients.commands().grantRevoked(session, grant);
         }
     }

@@ -8,6 +8,7 @@ import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.cluster.NodeStatus.MemberState;
 import io.sinkron.cluster.Role;
+import io.sinkron.common.Command;
 import io.sinkron.common.Command.CommandBody;
 import io.sinkron.common.InvariantViolation;
 import io.sinkron.machine.cache.Lender;
@@ -39,6 +40,7 @@ import io.sinkron.node.group.LeaderDuties;
 import io.sinkron.node.group.LeaderLink;
 import io.sinkron.node.log.Applier;
 import io.sinkron.node.log.ClusterClock;
+import io.sinkron.node.log.LeanCommands;
 import io.sinkron.node.log.Proposer;
 import io.sinkron.node.log.Purpose;
 import io.sinkron.node.log.RaftRoute;
@@ -62,7 +64,6 @@ import io.sinkron.spi.LogStore;
 import io.sinkron.spi.Message;
 import io.sinkron.spi.SnapshotStep;
 import io.sinkron.spi.StoredSnapshot;
-import io.sinkron.wire.CommandWire;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -111,6 +112,7 @@ public final class Node implements Machine {
     private final Raft raft;
     private final ClusterClock clock;
     private final Proposer proposer;
+    private final LeanCommands lean;
     private final RaftRoute route;
     private final Reads reads;
     private final LeaderDuties duties;
@@ -195,7 +197,8 @@ public final class Node implements Machine {
         this.clock = new ClusterClock(raft.lastStampMillis(), now);
         this.outputs = new Outputs(self);
         this.snapshotCalls = new SnapshotCalls(outputs);
-        this.route = new RaftRoute(self, raft, clock, snapshots, options);
+        this.lean = new LeanCommands(raft, applier);
+        this.route = new RaftRoute(self, raft, lean, clock, snapshots, options);
         this.proposer = new Proposer(self, incarnation, options.limits(), route, now);
         this.reads = new Reads(raft, options.limits());
         ViewKeeper views = new ViewKeeper(options.lease(), options.voters());
@@ -222,7 +225,7 @@ public final class Node implements Machine {
         this.stop = new OrderlyStop(self, incarnation, raft, leaderLink, services, group, duties, ends, outputs);
         this.clients = new ServedClients(new ForClients(), reads, outputs);
         outputs.serve(clients);
-        this.applied = new LocalEffects(self, incarnation, proposer, services, duties, clients, outputs);
+        this.applied = new LocalEffects(self, incarnation, proposer, lean, services, duties, clients, outputs);
         this.gauge = new StateGauge(self, options.limits().stateBudgetBytes(), outputs, now);
         services.stateReplaced(now);
         group.observe(state().view(), services.status(), false, now);
@@ -334,10 +337,7 @@ public final class Node implements Machine {
             }
         } else if (message instanceof Proposals proposals) {
             for (Bytes command : proposals.commands()) {
-                // Every member must know each command in the log: an unknown command would stop them all.
-                if (CommandWire.isKnown(command)) {
-                    route.proposeHere(command, now);
-                }
+                route.proposeFor(from, command, now);
             }
         } else if (message instanceof ClusterMessage.ServesClients report) {
             census.reported(from, report.clients(), now);
@@ -579,7 +579,9 @@ public final class Node implements Machine {
         boolean isMoving = false;
         for (LogEntry entry = next(); entry != null; entry = next()) {
             clock.heard(entry.stampMillis(), now);
-            state().apply(entry, StateCodec.command(entry), applied);
+            Optional<Command> command = StateCodec.command(entry);
+            lean.applying(command);
+            state().apply(entry, command, applied);
             snapshots.applied(entry);
             isMoving = true;
         }

@@ -4,9 +4,12 @@ import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.Role;
+import io.sinkron.common.Command.CommandBody;
 import io.sinkron.machine.raft.Raft;
 import io.sinkron.machine.raft.RaftAnswers.Proposed;
 import io.sinkron.node.NodeOptions;
+import io.sinkron.spi.MalformedMessageException;
+import io.sinkron.wire.CommandWire;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
@@ -18,14 +21,22 @@ import org.jspecify.annotations.NullMarked;
 public final class RaftRoute implements Route {
     private final NodeId self;
     private final Raft raft;
+    private final LeanCommands lean;
     private final ClusterClock clock;
     private final SnapshotTaker snapshots;
     private final long maxUncommittedBytes;
     private long clockTerm;
 
-    public RaftRoute(NodeId self, Raft raft, ClusterClock clock, SnapshotTaker snapshots, NodeOptions options) {
+    public RaftRoute(
+            NodeId self,
+            Raft raft,
+            LeanCommands lean,
+            ClusterClock clock,
+            SnapshotTaker snapshots,
+            NodeOptions options) {
         this.self = self;
         this.raft = raft;
+        this.lean = lean;
         this.clock = clock;
         this.snapshots = snapshots;
         this.maxUncommittedBytes = options.raft().maxUncommittedBytes();
@@ -38,15 +49,27 @@ public final class RaftRoute implements Route {
 
     @Override
     public Optional<Boolean> proposeHere(Bytes command, long now) {
+        return proposeFor(self, command, now);
+    }
+
+    /** As {@link #proposeHere}, for a command that this member has sent. */
+    public Optional<Boolean> proposeFor(NodeId sender, Bytes command, long now) {
         if (raft.role() != Role.LEADER) {
             return Optional.empty();
+        }
+        CommandBody body;
+        try {
+            body = CommandWire.decode(command).body();
+        } catch (MalformedMessageException unknown) {
+            // Every member must know each command in the log: an unknown command would stop them all.
+            return Optional.of(false);
         }
         if (isLogFull()) {
             return Optional.of(false);
         }
         beginLeadership(now);
         long stamp = Math.max(clock.estimate(now), raft.lastStampMillis());
-        Proposed proposed = raft.propose(command, stamp, now);
+        Proposed proposed = lean.propose(sender, body, command, stamp, now);
         // A leader that is transferring leadership takes nothing: open commands go to the next leader.
         return proposed instanceof Proposed.Transferring
                 ? Optional.empty()

@@ -167,6 +167,14 @@ final class RaftScenario {
         return proposed;
     }
 
+    /** Proposes a lean entry for which one node waits. */
+    RaftScenario proposeLean(int node, int waiter) {
+        raft(node).proposeLean(Bytes.utf8("lean"), 0, node(node).now(now));
+        raft(node).awaitedBy(id(waiter), raft(node).lastIndex());
+        turn(node);
+        return this;
+    }
+
     Reconfigured reconfigure(int node, MembershipChange change) {
         Reconfigured outcome = raft(node).reconfigure(change, node(node).now(now));
         turn(node);

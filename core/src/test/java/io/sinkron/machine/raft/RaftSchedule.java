@@ -287,9 +287,14 @@ final class RaftSchedule {
         if (nodes.get(node).isUp()) {
             for (int i = random.nextInt(4); i >= 0; i--) {
                 Bytes command = Bytes.utf8("c" + ++commands);
-                if (nodes.get(node).raft().propose(command, commands, now) instanceof Proposed.Overloaded) {
+                Raft raft = nodes.get(node).raft();
+                boolean isLean = commands / 16 % 4 != 0;
+                Proposed proposed =
+                        isLean ? raft.proposeLean(command, commands, now) : raft.propose(command, commands, now);
+                if (proposed instanceof Proposed.Overloaded) {
                     mark(Mark.OVERLOADED);
                 }
+                raft.awaitedBy(nodes.get((int) (commands % nodes.size())).id, raft.lastIndex());
             }
             turn(node);
         }

@@ -8,9 +8,12 @@ import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.MembershipChange;
 import io.sinkron.cluster.Role;
+import io.sinkron.common.Command;
+import io.sinkron.common.Command.CommandId;
 import io.sinkron.machine.cluster.ClusterMessage.ChangeMembers;
 import io.sinkron.machine.cluster.ClusterMessage.Decision;
 import io.sinkron.machine.cluster.ClusterMessage.Verdict;
+import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.raft.Raft;
 import io.sinkron.machine.raft.RaftEffects;
 import io.sinkron.machine.raft.RaftMessage.PreVoteRequest;
@@ -23,6 +26,7 @@ import io.sinkron.node.group.GroupCalls;
 import io.sinkron.spi.HardState;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
+import io.sinkron.wire.CommandWire;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -71,7 +75,8 @@ class LeadershipStartTest {
     }
 
     private static RaftRoute route(Raft raft, ClusterClock clock, NodeOptions options) {
-        return new RaftRoute(N1, raft, clock, new SnapshotTaker(0, options.limits(), options.raft()), options);
+        LeanCommands lean = new LeanCommands(raft, new Applier(Optional.empty(), options));
+        return new RaftRoute(N1, raft, lean, clock, new SnapshotTaker(0, options.limits(), options.raft()), options);
     }
 
     /** If all nodes stop right afterwards, the next leader may hear of one right clock and one that is behind. */
@@ -87,7 +92,10 @@ class LeadershipStartTest {
         NodeOptions options = NodeOptions.of(N1, List.of(N1, N2, N3));
         Raft raft = leader(options, 0);
         RaftRoute route = route(raft, new ClusterClock(0, 0), options);
-        assertEquals(Optional.of(true), route.proposeHere(Bytes.utf8("command"), now));
+        assertEquals(
+                Optional.of(true),
+                route.proposeHere(
+                        CommandWire.encode(new Command(new CommandId(N1, 1, 1), 1, new LockCommand.PassTime())), now));
         assertTrue(raft.lastStampMillis() >= WALL_MILLIS, () -> "stamped " + raft.lastStampMillis());
     }
 
@@ -95,7 +103,9 @@ class LeadershipStartTest {
     void aColdStartIgnoresALeadersWallClockTwoDaysAhead() {
         NodeOptions options = NodeOptions.of(N1, List.of(N1, N2, N3));
         Raft raft = leader(options, 0, WALL_MILLIS + 2 * 86_400_000L);
-        route(raft, new ClusterClock(0, 0), options).proposeHere(Bytes.utf8("command"), now);
+        route(raft, new ClusterClock(0, 0), options)
+                .proposeHere(
+                        CommandWire.encode(new Command(new CommandId(N1, 1, 1), 1, new LockCommand.PassTime())), now);
         assertEquals(WALL_MILLIS + now / 1_000_000, raft.lastStampMillis());
     }
 
@@ -104,7 +114,7 @@ class LeadershipStartTest {
         NodeOptions options = NodeOptions.of(N1, List.of(N1, N2, N3));
         Raft raft = leader(options, 50_000);
         RaftRoute route = route(raft, new ClusterClock(0, 0), options);
-        route.proposeHere(Bytes.utf8("command"), now);
+        route.proposeHere(CommandWire.encode(new Command(new CommandId(N1, 1, 1), 1, new LockCommand.PassTime())), now);
         assertEquals(50_000, raft.lastStampMillis());
     }
 

@@ -25,7 +25,7 @@ sealed interface Event {
     record Silence() implements Event {}
 
     /** Somebody proposes a command. */
-    record Propose(int command) implements Event {}
+    record Propose(int command, boolean isLean) implements Event {}
 
     /** Somebody wants another membership. */
     record Reconfigure(MembershipChange change) implements Event {}

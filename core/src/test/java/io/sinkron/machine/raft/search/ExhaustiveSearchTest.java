@@ -41,6 +41,9 @@ class ExhaustiveSearchTest {
                                 .transferring(1)
                                 .delaying(0)
                                 .promising()),
+                of(
+                        "another leader, a lean command",
+                        Setup.of(Beginning.LED, 3, 3).with(1, 0, 0).delaying(0).lean()),
                 of("logs that differ", Setup.of(Beginning.DIVERGED, 3, 4).delaying(0)),
                 of(
                         "one of two is replaced",
@@ -55,6 +58,12 @@ class ExhaustiveSearchTest {
                 of(
                         "one of three is removed",
                         Setup.of(Beginning.LED, 3, 2).changing(Change.SHRINK).delaying(0)),
+                of(
+                        "two lean commands, slow disks",
+                        Setup.of(Beginning.LED, 3, 2).with(2, 0, 0).lean()),
+                of(
+                        "another leader, a lean command, a slow disk",
+                        Setup.of(Beginning.LED, 3, 3).with(1, 0, 0).delaying(1).lean()),
                 of(
                         "two elections",
                         Setup.of(Beginning.FOLLOWERS, 3, 3).delaying(0).promising()),
@@ -79,6 +88,14 @@ class ExhaustiveSearchTest {
         search(
                 "another leader, a command",
                 Setup.of(Beginning.LED, 3, 3).with(1, 0, 0).delaying(0),
+                LIMIT);
+    }
+
+    @Test
+    void aLeanCommandWithSlowDisksAndACrashIsSearchedToTheEnd() {
+        search(
+                "a lean command",
+                Setup.of(Beginning.LED, 3, 2).with(1, 0, 0).losing(1, 0).lean(),
                 LIMIT);
     }
 

@@ -1,7 +1,6 @@
 package io.sinkron.machine.raft.search;
 
 import io.sinkron.NodeId;
-import io.sinkron.cluster.Configuration;
 import io.sinkron.cluster.Role;
 import io.sinkron.cluster.Server;
 import io.sinkron.machine.raft.Raft;
@@ -17,6 +16,7 @@ import java.util.Set;
 /**
  * The facts about a local state that are needed without its machine.
  *
+ * @param readIndex of a leader: the index that it would give to a read
  * @param log the log in memory
  * @param thresholds of a leader, by peer: the rounds that answers are compared with
  * @param held messages that wait for the disk
@@ -25,10 +25,10 @@ record Facts(
         Role role,
         long term,
         long commit,
+        long readIndex,
         List<LogEntry> log,
         Disk disk,
         Server server,
-        Configuration configuration,
         boolean hasPromise,
         boolean hasUnflushed,
         long[][] thresholds,
@@ -50,21 +50,24 @@ record Facts(
                 raft.role(),
                 raft.term(),
                 raft.commitIndex(),
+                machine.isLeader() ? (long) StateHash.ask(replication(machine), "highestCommit") : 0,
                 machine.written().entries(),
                 machine.disk(),
                 raft.server(),
-                raft.configuration(),
                 machine.hasPromise(),
                 machine.hasUnflushed(),
                 machine.isLeader() ? thresholds(machine, symmetry) : null,
                 held(machine));
     }
 
-    private static long[][] thresholds(Machine machine, Symmetry symmetry) {
-        Object replication = StateHash.peek(
+    private static Object replication(Machine machine) {
+        return StateHash.peek(
                 ((Optional<?>) StateHash.peek(machine.raft(), "leadership")).orElseThrow(), "replication");
+    }
+
+    private static long[][] thresholds(Machine machine, Symmetry symmetry) {
         long[][] all = new long[symmetry.nodes()][];
-        ((Map<?, ?>) StateHash.peek(replication, "peers")).forEach((peer, progress) -> {
+        ((Map<?, ?>) StateHash.peek(replication(machine), "peers")).forEach((peer, progress) -> {
             long[] rounds = new long[] {
                 (long) StateHash.peek(progress, "phaseRound"),
                 (long) StateHash.peek(progress, "matchRound"),

@@ -24,7 +24,15 @@ final class Invariants {
             Quorums.check(after);
         }
         if (after.isLeader() && before.isLeader() && after.commit() > before.commit()) {
-            commitIsOnAMajority(setup, after, facts);
+            // A step may first commit, and then append the next configuration.
+            commitIsOnAMajority(setup, after, Quorums.inForce(before.log(), setup, facts), facts);
+        }
+        if (!before.isLeader()
+                && !after.isLeader()
+                && after.commit() > past.committed().size()) {
+            List<LogEntry> committed = after.log().subList(0, (int) after.commit());
+            commitIsOnAMajority(setup, after, Quorums.inForce(committed, setup, facts), facts);
+            onlyLeanEntriesAreCommittedFirst(setup, past, after, facts);
         }
         if (after.commit() > 0) {
             next = oneSequenceOfCommitted(next, node, after);
@@ -58,14 +66,31 @@ final class Invariants {
         }
     }
 
-    /** R9. */
-    private static void commitIsOnAMajority(Setup setup, Facts leader, Facts[] facts) {
+    /**
+     * A follower that commits entries before any leader commits only lean ones of its term. R16: the index of a read at
+     * that term's leader covers them.
+     */
+    private static void onlyLeanEntriesAreCommittedFirst(
+            Setup setup, History.Record past, Facts follower, Facts[] facts) {
+        for (LogEntry entry : follower.log().subList(past.committed().size(), (int) follower.commit())) {
+            if (!setup.isLean() || entry.kind() != LogEntry.Kind.COMMAND || entry.term() != follower.term()) {
+                throw new Violation("R9: a follower in term " + follower.term() + " is the first to commit " + entry);
+            }
+        }
+        for (Facts leader : facts) {
+            if (leader.isLeader() && leader.term() == follower.term() && leader.readIndex() < follower.commit()) {
+                throw new Violation("R16: reads at " + leader.readIndex() + ", committed is " + follower.commit());
+            }
+        }
+    }
+
+    /** R9, for the node that is the first to commit an index. */
+    private static void commitIsOnAMajority(Setup setup, Facts leader, Configuration configuration, Facts[] facts) {
         long index = leader.commit();
         long term = leader.log().get((int) index - 1).term();
         if (term != leader.term()) {
             throw new Violation("R9: commits " + index + " of term " + term + " in term " + leader.term());
         }
-        Configuration configuration = Quorums.inForce(leader);
         for (List<Server> half : List.of(configuration.voters(), configuration.outgoing())) {
             long holders = half.stream()
                     .filter(voter -> Arrays.stream(facts).anyMatch(each -> each.holdsDurably(voter, index, term)))

@@ -136,6 +136,9 @@ final class Machine {
         } else if (event instanceof Event.Silence) {
             now += OPTIONS.electionTimeoutMaxNanos() + 1;
             raft.tick(now);
+        } else if (event instanceof Event.Propose propose && propose.isLean()) {
+            raft.proposeLean(Bytes.utf8("c" + propose.command()), 0, now);
+            raft.awaitedByAll(raft.lastIndex());
         } else if (event instanceof Event.Propose propose) {
             raft.propose(Bytes.utf8("c" + propose.command()), 0, now);
         } else if (event instanceof Event.Reconfigure reconfigure) {

@@ -2,6 +2,7 @@ package io.sinkron.machine.raft.search;
 
 import io.sinkron.machine.raft.Raft;
 import java.io.ByteArrayOutputStream;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -21,6 +22,7 @@ import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * The Raft machine with one place of its source changed: the changed file is compiled in memory, and a loader of its
@@ -87,12 +89,7 @@ final class MutatedRaft extends ClassLoader {
                         return source;
                     }
                 };
-        String classPath = Path.of(URI.create(Raft.class
-                        .getProtectionDomain()
-                        .getCodeSource()
-                        .getLocation()
-                        .toString()))
-                .toString();
+        String classPath = location(Raft.class) + File.pathSeparator + location(NullMarked.class);
         List<String> options = List.of("-proc:none", "-nowarn", "-cp", classPath);
         try (StandardJavaFileManager files = compiler.getStandardFileManager(null, null, null);
                 JavaFileManager memory = new InMemory(files, classes)) {
@@ -103,6 +100,11 @@ final class MutatedRaft extends ClassLoader {
             }
         }
         return classes;
+    }
+
+    private static Path location(Class<?> type) {
+        return Path.of(URI.create(
+                type.getProtectionDomain().getCodeSource().getLocation().toString()));
     }
 
     /** Keeps what is compiled. */

@@ -5,6 +5,7 @@ import io.sinkron.cluster.Server;
 import io.sinkron.machine.raft.ConfigurationFormat;
 import io.sinkron.spi.LogEntry;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,14 +40,18 @@ final class Quorums {
     }
 
     /** By the log: the last membership in it counts from the moment it's there. Without one, it's the founding one. */
-    static Configuration inForce(Facts leader) {
-        for (int i = leader.log().size() - 1; i >= 0; i--) {
-            LogEntry entry = leader.log().get(i);
+    static Configuration inForce(List<LogEntry> log, Setup setup, Facts[] facts) {
+        for (int i = log.size() - 1; i >= 0; i--) {
+            LogEntry entry = log.get(i);
             if (entry.kind() == LogEntry.Kind.CONFIG) {
                 return ConfigurationFormat.decode(entry.payload());
             }
         }
-        return leader.configuration();
+        return Configuration.founding(
+                Arrays.stream(facts, 0, setup.founders())
+                        .map(each -> each.server().id())
+                        .toList(),
+                Map.of());
     }
 
     /** Whether every quorum of one shares a server with every quorum of the other. */

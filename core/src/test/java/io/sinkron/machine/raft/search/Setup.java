@@ -20,6 +20,7 @@ import io.sinkron.cluster.MembershipChange;
  *     until the disk is done with all of them. At other times a write is done before anything else happens
  * @param hasPromises whether the promise to a leader heard of lasts until it lapses. Without, it is over at once, which
  *     loses nothing of safety: all it does is to refuse votes, and a request for one need not arrive
+ * @param isLean whether the commands are lean entries, for which all followers wait
  */
 record Setup(
         int nodes,
@@ -33,7 +34,8 @@ record Setup(
         int wipes,
         int transfers,
         int delays,
-        boolean hasPromises) {
+        boolean hasPromises,
+        boolean isLean) {
     /** For {@link #delays}: any write may take any time. */
     static final int ANY = -1;
 
@@ -66,7 +68,7 @@ record Setup(
     }
 
     static Setup of(Beginning beginning, int nodes, int maxTerm) {
-        return new Setup(nodes, beginning, Change.NONE, maxTerm, 0, 0, 0, 0, 0, 0, ANY, false);
+        return new Setup(nodes, beginning, Change.NONE, maxTerm, 0, 0, 0, 0, 0, 0, ANY, false, false);
     }
 
     Setup changing(Change how) {
@@ -82,7 +84,8 @@ record Setup(
                 wipes,
                 transfers,
                 delays,
-                hasPromises);
+                hasPromises,
+                isLean);
     }
 
     Setup with(int howManyProposals, int howManyHeartbeats, int howManySilences) {
@@ -98,7 +101,8 @@ record Setup(
                 wipes,
                 transfers,
                 delays,
-                hasPromises);
+                hasPromises,
+                isLean);
     }
 
     Setup losing(int howManyCrashes, int howManyWipes) {
@@ -114,7 +118,8 @@ record Setup(
                 howManyWipes,
                 transfers,
                 delays,
-                hasPromises);
+                hasPromises,
+                isLean);
     }
 
     Setup transferring(int howManyTransfers) {
@@ -130,7 +135,8 @@ record Setup(
                 wipes,
                 howManyTransfers,
                 delays,
-                hasPromises);
+                hasPromises,
+                isLean);
     }
 
     Setup delaying(int howManyDelays) {
@@ -146,7 +152,8 @@ record Setup(
                 wipes,
                 transfers,
                 howManyDelays,
-                hasPromises);
+                hasPromises,
+                isLean);
     }
 
     int[] toNumbers() {
@@ -162,7 +169,8 @@ record Setup(
             wipes,
             transfers,
             delays,
-            hasPromises ? 1 : 0
+            hasPromises ? 1 : 0,
+            isLean ? 1 : 0
         };
     }
 
@@ -180,7 +188,8 @@ record Setup(
                 n[8],
                 n[9],
                 n[10],
-                n[11] == 1);
+                n[11] == 1,
+                n[12] == 1);
     }
 
     Setup promising() {
@@ -196,6 +205,24 @@ record Setup(
                 wipes,
                 transfers,
                 delays,
+                true,
+                isLean);
+    }
+
+    Setup lean() {
+        return new Setup(
+                nodes,
+                beginning,
+                change,
+                maxTerm,
+                proposals,
+                heartbeats,
+                silences,
+                crashes,
+                wipes,
+                transfers,
+                delays,
+                hasPromises,
                 true);
     }
 

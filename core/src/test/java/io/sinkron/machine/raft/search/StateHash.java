@@ -6,6 +6,7 @@ import io.sinkron.machine.raft.ConfigurationFormat;
 import io.sinkron.machine.raft.RaftMessage;
 import io.sinkron.spi.LogEntry;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -49,6 +50,7 @@ final class StateHash {
             "OutstandingWrite.since",
             "Replication.leaderSince",
             "Replication.heartbeatDeadline",
+            "LeanEntries.lingerDeadline",
             "Leadership.slowSince",
             "Progress.departingSince",
             "Progress.movedAt");
@@ -97,6 +99,17 @@ final class StateHash {
             Field field = owner.getClass().getDeclaredField(name);
             field.setAccessible(true);
             return field.get(owner);
+        } catch (ReflectiveOperationException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** The result of a method without parameters, by its name. */
+    static Object ask(Object owner, String name) {
+        try {
+            Method method = owner.getClass().getDeclaredMethod(name);
+            method.setAccessible(true);
+            return method.invoke(owner);
         } catch (ReflectiveOperationException e) {
             throw new AssertionError(e);
         }

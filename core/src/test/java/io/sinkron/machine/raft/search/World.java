@@ -29,7 +29,7 @@ final class World {
     private static final int WIPE = 16;
     private static final int TRANSFER = 20;
     private static final int CHANGE = 24;
-    private static final int DELAY = 26;
+    private static final int DELAY = 28;
 
     private static final int FLUSH_CODE = 0;
     private static final int TIMEOUT_CODE = 1;
@@ -207,7 +207,7 @@ final class World {
         }
         int proposals = left(state, PROPOSAL);
         if (facts.isLeader() && proposals > 0) {
-            Event event = new Event.Propose(proposals);
+            Event event = new Event.Propose(proposals, setup.isLean());
             Turn turn = new Turn(state).spend(PROPOSAL).apply(node, PROPOSAL_CODE + proposals, event);
             go(turn, visitor, () -> name + " takes the command c" + proposals);
         }

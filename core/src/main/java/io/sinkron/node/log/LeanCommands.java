@@ -1,0 +1,68 @@
+package io.sinkron.node.log;
+
+import io.sinkron.Bytes;
+import io.sinkron.NodeId;
+import io.sinkron.common.Command;
+import io.sinkron.common.Command.CommandBody;
+import io.sinkron.common.Command.CommandId;
+import io.sinkron.common.FeatureLevel;
+import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
+import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.machine.queue.QueueTables.QueueCommand;
+import io.sinkron.machine.raft.Raft;
+import io.sinkron.machine.raft.RaftAnswers.Proposed;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Chooses the commands that become lean entries ({@link Raft#proposeLean}), and tells Raft which nodes wait for them.
+ *
+ * <p>A follower may apply a lean entry before the leader. So a command is lean only if the leader decides nothing by
+ * its own copy of what the command changes. That excludes sessions, views and settings, and any command that isn't
+ * listed here. Pure.
+ */
+@NullMarked
+public final class LeanCommands {
+    private final Raft raft;
+    private final Applier applier;
+    private Optional<Command> applying = Optional.empty();
+
+    public LeanCommands(Raft raft, Applier applier) {
+        this.raft = raft;
+        this.applier = applier;
+    }
+
+    /**
+     * Proposes a command at the leader.
+     *
+     * @param sender the member that waits for its answer: the origin, or the member of a client
+     */
+    Proposed propose(NodeId sender, CommandBody body, Bytes encoded, long stampMillis, long now) {
+        boolean isOfLock = body instanceof LockCommand.Acquire
+                || body instanceof LockCommand.AcquireAll
+                || body instanceof LockCommand.Release;
+        boolean isOfStore = body instanceof QueueCommand || body instanceof MemoryCommand;
+        if (applier.state().level() < FeatureLevel.V2 || !(isOfLock || isOfStore)) {
+            return raft.propose(encoded, stampMillis, now);
+        }
+        Proposed proposed = raft.proposeLean(encoded, stampMillis, now);
+        if (isOfStore) {
+            raft.awaitedByAll(raft.lastIndex());
+        } else {
+            raft.awaitedBy(sender, raft.lastIndex());
+        }
+        return proposed;
+    }
+
+    /** Sets the command of the entry that is applied next. */
+    public void applying(Optional<Command> command) {
+        applying = command;
+    }
+
+    /** Notes that the entry being applied has an outcome for this command, such as the grant for a waiting acquire. */
+    public void affects(CommandId command) {
+        if (applying.isEmpty() || !applying.get().id().equals(command)) {
+            raft.awaitedBy(command.origin(), applier.state().appliedIndex());
+        }
+    }
+}
