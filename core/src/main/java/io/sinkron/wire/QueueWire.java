@@ -34,6 +34,7 @@ public final class QueueWire {
     private static final int EXECUTE = 48;
     private static final int LIST_QUEUES = 49;
     private static final int FORGET_EXPIRED = 50;
+    private static final int DIRECT = 51;
 
     private static final int OPERATE = 0;
     private static final int DEQUEUE = 1;
@@ -55,6 +56,7 @@ public final class QueueWire {
 
     private static final int MIN_REQUEST_BYTES = 5;
     private static final int MIN_REPLY_BYTES = 3;
+    private static final int MIN_EXECUTE_BYTES = 3;
 
     private QueueWire() {}
 
@@ -194,8 +196,9 @@ public final class QueueWire {
     /** Writes the type and the command. */
     public static void writeCommand(WireWriter out, QueueCommand command) {
         if (command instanceof QueueCommand.Execute c) {
-            out.u8(EXECUTE).text(c.queue()).varint(c.epoch());
-            out.list(c.operations(), QueueOpWire::write);
+            writeExecute(out.u8(EXECUTE), c);
+        } else if (command instanceof QueueCommand.Direct c) {
+            out.u8(DIRECT).varint(c.viewEpoch()).list(c.parts(), QueueWire::writeExecute);
         } else if (command instanceof QueueCommand.ListQueues c) {
             out.u8(LIST_QUEUES).text(c.after()).varint(c.limit());
         } else if (command instanceof QueueCommand.ForgetExpired) {
@@ -209,13 +212,22 @@ public final class QueueWire {
     /** Reads the command of this type; the type byte has been read already. */
     public static QueueCommand readCommand(int type, WireReader in) throws MalformedMessageException {
         return switch (type) {
-            case EXECUTE ->
-                new QueueCommand.Execute(
-                        in.text(), natural(in, "epoch"), in.list(QueueOpWire.MIN_OPERATION_BYTES, QueueOpWire::read));
+            case EXECUTE -> readExecute(in);
+            case DIRECT ->
+                new QueueCommand.Direct(natural(in, "viewEpoch"), in.list(MIN_EXECUTE_BYTES, QueueWire::readExecute));
             case LIST_QUEUES -> new QueueCommand.ListQueues(in.text(), in.varint32("limit"));
             case FORGET_EXPIRED -> new QueueCommand.ForgetExpired();
             default -> throw in.malformed("no queue command has the type " + type);
         };
+    }
+
+    private static void writeExecute(WireWriter out, QueueCommand.Execute command) {
+        out.text(command.queue()).varint(command.epoch()).list(command.operations(), QueueOpWire::write);
+    }
+
+    private static QueueCommand.Execute readExecute(WireReader in) throws MalformedMessageException {
+        return new QueueCommand.Execute(
+                in.text(), natural(in, "epoch"), in.list(QueueOpWire.MIN_OPERATION_BYTES, QueueOpWire::read));
     }
 
     /** Writes the type and an answer of the replicated tables. */

@@ -2,6 +2,7 @@ package io.sinkron.machine.queue;
 
 import io.sinkron.Answer;
 import io.sinkron.Bytes;
+import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueAnswer.Delivery;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Takes the bodies and headers of messages out of an answer that is remembered, and puts them back from the queue if
- * the answer is needed. That happens only at an owner that has skipped its own command by installing a snapshot. Pure.
+ * the answer is needed. That happens only at a node that has skipped its own command by installing a snapshot. Pure.
  */
 @NullMarked
 public final class AnswerBodies {
@@ -38,9 +39,26 @@ public final class AnswerBodies {
         if (!(answer instanceof QueueReply.Remembered remembered)) {
             return answer;
         }
-        QueueTable table = tables.table(remembered.queue());
-        return new QueueReply.Executed(replace(
-                remembered.answers(), id -> table.find(id).map(found -> new Content(found.body(), found.headers()))));
+        return new QueueReply.Executed(restore(remembered.answers(), tables.table(remembered.queue())));
+    }
+
+    /** As {@link #restore(Answer, QueueTables)}, for a command that names the queue of each answer. */
+    public static Answer restore(Answer answer, QueueCommand.Direct command, QueueTables tables) {
+        if (!(answer instanceof QueueReply.Remembered remembered)) {
+            return answer;
+        }
+        List<QueueAnswer> all = new ArrayList<>();
+        for (QueueCommand.Execute part : command.parts()) {
+            List<QueueAnswer> ofPart = remembered
+                    .answers()
+                    .subList(all.size(), all.size() + part.operations().size());
+            all.addAll(restore(ofPart, tables.table(part.queue())));
+        }
+        return new QueueReply.Executed(all);
+    }
+
+    private static List<QueueAnswer> restore(List<QueueAnswer> answers, QueueTable table) {
+        return replace(answers, id -> table.find(id).map(found -> new Content(found.body(), found.headers())));
     }
 
     private static List<QueueAnswer> replace(List<QueueAnswer> answers, Function<String, Optional<Content>> contents) {

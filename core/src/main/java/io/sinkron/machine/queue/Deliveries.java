@@ -120,7 +120,7 @@ final class Deliveries {
     }
 
     /** Returns the answer of a sweep that has no message left to touch. */
-    QueueAnswer swept(long now) {
+    QueueAnswer.Swept swept(long now) {
         return new QueueAnswer.Swept(paused ? 0 : contents.offeredCount(), nextDue(now), !moving.isEmpty());
     }
 

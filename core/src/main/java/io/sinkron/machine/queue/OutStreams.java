@@ -7,6 +7,7 @@ import io.sinkron.cluster.Member;
 import io.sinkron.cluster.View;
 import io.sinkron.common.Timers;
 import io.sinkron.machine.queue.MoveTransfer.InternalRequest;
+import io.sinkron.spi.QueueOp;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -220,13 +221,17 @@ final class OutStreams {
 
         /** The state of a call. */
         enum Stage {
+            /** Waits for the next command of this node, or behind earlier sends. */
+            GATHERED,
+            /** In a command of this node. */
+            PROPOSED,
             /** Waits for a view that determines the owner. */
             HELD,
             /** This node is the owner. */
             LOCAL,
             /** Sent to the owner. */
             SENT,
-            /** Completed, but the owner may still have a waiting consumer or a delivery for it. */
+            /** Completed, but the owner may still have a waiting consumer for it, and a delivery may still come. */
             ABANDONED
         }
 
@@ -282,6 +287,10 @@ final class OutStreams {
             return request instanceof QueueRequest.Dequeue;
         }
 
+        boolean isSend() {
+            return request instanceof QueueRequest.Operate operate && operate.operation() instanceof QueueOp.Enqueue;
+        }
+
         /**
          * Returns the request for the present attempt: a consumer doesn't wait longer because its owner has changed.
          */
@@ -294,8 +303,11 @@ final class OutStreams {
 
         /** Returns the client's answer at the deadline. */
         Answer atDeadline() {
-            if ((maybeDone || stage == Stage.SENT) && !RequestRules.isHarmless(request)) {
-                return new Refusal.OutcomeUnknown("the answer of the queue's owner");
+            if ((maybeDone || stage == Stage.SENT || stage == Stage.PROPOSED) && !RequestRules.isHarmless(request)) {
+                return new Refusal.OutcomeUnknown(
+                        stage == Stage.PROPOSED ? "the queue store's answer" : "the answer of the queue's owner");
+            } else if (stage == Stage.GATHERED || stage == Stage.PROPOSED) {
+                return new Refusal.Unavailable("queue-store", 200);
             }
             return new Refusal.Unavailable(stage == Stage.HELD ? "owner-moving" : "owner-silent", 200);
         }

@@ -363,6 +363,11 @@ final class OwnerState {
             knowsAllConsumers = true;
         }
 
+        /** Notes that any consumer may hold deliveries. */
+        void unknownDelivered() {
+            knowsAllConsumers = false;
+        }
+
         /** Forgets a consumer that has ended. Returns whether it may have open deliveries. */
         boolean ended(String consumer) {
             return consumers.remove(consumer) || !knowsAllConsumers && claim != 0;

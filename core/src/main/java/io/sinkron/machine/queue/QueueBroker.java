@@ -12,6 +12,7 @@ import io.sinkron.common.InvariantViolation;
 import io.sinkron.common.Timers;
 import io.sinkron.machine.queue.MoveTransfer.InternalRequest;
 import io.sinkron.machine.queue.OutStreams.OpenCall;
+import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.machine.queue.Work.Nonces;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.QueueAnswer;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -39,6 +41,9 @@ import java.util.random.RandomGenerator;
  * the owner leaves the view before it has replied, the call's effect is unknown. The call then goes to the new owner if
  * it is repeatable (deliveries, acks, reads, an enqueue that the store remembers or that has dedup ids), and otherwise
  * ends with {@link Refusal.OutcomeUnknown}.
+ *
+ * <p>A call to a queue in the replicated state may skip the owner: see {@link DirectCalls}. It is {@code GATHERED}, then
+ * {@code PROPOSED}. If the log returns it undone, or it is a consumer that must wait, it takes the path above.
  *
  * <p><b>Ends.</b> Each call is completed exactly once, by its deadline at the latest: {@link Refusal.Unavailable} if it
  * surely had no effect, {@link Refusal.OutcomeUnknown} if it may have had one, and an empty delivery if it waited for
@@ -72,6 +77,8 @@ public final class QueueBroker {
     private final QueueOwner owner;
     private final OutStreams outStreams;
     private final InStreams inStreams;
+    private final DirectCalls direct;
+    private final Supplier<QueueTables> replica;
     private final Map<Long, OpenCall> calls = new HashMap<>();
     private final Map<Long, Work> localConsumers = new HashMap<>();
     private final RelayedReceives relayed;
@@ -87,6 +94,7 @@ public final class QueueBroker {
     private Ring ring;
     private int level = FeatureLevel.V1;
     private boolean isKnown;
+    private boolean isLeaseValid;
     private boolean isClosing;
     private long now;
 
@@ -95,8 +103,14 @@ public final class QueueBroker {
      *
      * @param incarnation the number of this start of the node; requests to other starts are ignored
      * @param random the source of the receipts' random parts
+     * @param replica returns the queues in this node's replicated state, for reading
      */
-    public QueueBroker(QueueBrokerOptions options, NodeId self, long incarnation, RandomGenerator random) {
+    public QueueBroker(
+            QueueBrokerOptions options,
+            NodeId self,
+            long incarnation,
+            RandomGenerator random,
+            Supplier<QueueTables> replica) {
         Nonces nonces = new Nonces(random);
         this.options = options;
         this.self = self;
@@ -106,6 +120,8 @@ public final class QueueBroker {
         this.relayed = new RelayedReceives(owner, state);
         this.outStreams = new OutStreams(options, incarnation);
         this.inStreams = new InStreams(options, self, incarnation);
+        this.direct = new DirectCalls(options, replica, nonces);
+        this.replica = replica;
     }
 
     // ---- calls
@@ -139,8 +155,11 @@ public final class QueueBroker {
         opened.relay = relay;
         opened.maybeDone = relay.isPresent() && relay.get().attempt() > 1;
         calls.put(call, opened);
-        route(opened);
+        direct.add(opened);
         drain();
+        if (opened.stage == OpenCall.Stage.GATHERED && calls.containsKey(call)) {
+            opened.timer = timers.schedule(deadline, opened);
+        }
     }
 
     /**
@@ -163,6 +182,21 @@ public final class QueueBroker {
             unconfirmed.put(call.id, settle);
         } else {
             settle.run();
+        }
+    }
+
+    /** Lets the store forget a send of this node once the caller has the answer; the nonce is null for other calls. */
+    private void settle(OpenCall call, Answer answer, Bytes nonce) {
+        if (nonce != null) {
+            String queue = call.queue;
+            whenArrived(call, answer, () -> settled(queue, nonce));
+        }
+    }
+
+    /** The owner of a queue whose calls skip it may not write for a long time. */
+    private void settled(String queue, Bytes nonce) {
+        if (!direct.settled(queue, nonce)) {
+            owner.settled(queue, nonce);
         }
     }
 
@@ -229,7 +263,7 @@ public final class QueueBroker {
 
     /** Whether this node has no unanswered request at another node or at the store. */
     public boolean isIdle() {
-        return calls.isEmpty() && held.isEmpty() && !outStreams.isWaiting() && owner.isIdle();
+        return calls.isEmpty() && held.isEmpty() && !outStreams.isWaiting() && owner.isIdle() && direct.isIdle();
     }
 
     /** Returns the number of queues whose state this node keeps as their owner. */
@@ -318,6 +352,7 @@ public final class QueueBroker {
         held.remove(call);
         if (call.internal == null) {
             calls.remove(call.id);
+            direct.ended(call);
             if (call.isDequeue()) {
                 localConsumers.remove(call.id);
             }
@@ -357,7 +392,7 @@ public final class QueueBroker {
         }
         InStreams.Intake intake = inStreams.accept(from, message, now);
         intake.gone().forEach(owner::abandon);
-        intake.settled().forEach(enqueue -> owner.settled(enqueue.queue(), enqueue.nonce()));
+        intake.settled().forEach(enqueue -> settled(enqueue.queue(), enqueue.nonce()));
         for (Work work : intake.fresh()) {
             if (ring.owner(work.queue).equals(self)) {
                 accept(work);
@@ -463,6 +498,54 @@ public final class QueueBroker {
         drain();
     }
 
+    // ---- the log
+
+    /** Takes the result of a {@link QueueEffect.Propose}: its answers, or a refusal. */
+    public void applied(long number, Answer result, long now) {
+        this.now = now;
+        List<DirectCalls.Step> steps = direct.answered(number);
+        for (int i = 0; i < steps.size(); i++) {
+            if (steps.get(i).call() != null) {
+                applied(
+                        steps.get(i),
+                        result instanceof QueueReply.Executed all
+                                ? all.answers().get(i)
+                                : result);
+            }
+        }
+        drain();
+    }
+
+    private void applied(DirectCalls.Step step, Answer answer) {
+        OpenCall call = step.call();
+        boolean isUndone = answer instanceof QueueAnswer
+                ? answer instanceof QueueAnswer.StaleEpoch
+                : call.isDequeue() || !(answer instanceof Refusal.OutcomeUnknown);
+        boolean mustWait = answer instanceof QueueAnswer.Received received
+                && received.deliveries().isEmpty()
+                && call.waitEnd - now > 0;
+        if (call.stage == OpenCall.Stage.ABANDONED) {
+            giveBack(call.queue, answer);
+        } else if (isUndone || mustWait) {
+            route(call);
+        } else {
+            settle(call, answer, RequestRules.nonceToSettle(step.operation(), call.maybeDone, answer));
+            complete(call, answer);
+        }
+    }
+
+    /** Takes a command of any node that the log has executed at this time of the store. */
+    public void changed(QueueCommand.Direct command, long storeMillis, long now) {
+        this.now = now;
+        command.parts().forEach(part -> owner.changed(part, replica.get(), storeMillis, now));
+        drain();
+    }
+
+    /** Notes that a snapshot has replaced commands that {@link #changed} has not seen. */
+    public void missedChanges() {
+        owner.missedChanges();
+    }
+
     // ---- view, lease, time
 
     /** Takes an active view, by which calls are routed from now on. Views without a greater epoch are ignored. */
@@ -505,12 +588,15 @@ public final class QueueBroker {
     public void level(int newLevel) {
         level = newLevel;
         owner.level(newLevel);
+        direct.allow(isLeaseValid && level >= FeatureLevel.V2);
     }
 
-    /** Sets whether this node's lease is valid. Without it, the node begins no call to the store as an owner. */
+    /** Sets whether this node's lease is valid. Without it, the node begins no call to the store itself. */
     public void lease(boolean valid, long now) {
         this.now = now;
+        isLeaseValid = valid;
         owner.lease(valid);
+        direct.allow(isLeaseValid && level >= FeatureLevel.V2);
         drain();
     }
 
@@ -586,8 +672,7 @@ public final class QueueBroker {
         this.now = now;
         owner.leave(now + FAR_NANOS);
         drain();
-        inOrder(call -> call.stage == OpenCall.Stage.HELD || call.stage == OpenCall.Stage.SENT)
-                .forEach(this::giveUp);
+        inOrder(call -> call.stage != OpenCall.Stage.LOCAL).forEach(this::giveUp);
         drain();
     }
 
@@ -603,6 +688,7 @@ public final class QueueBroker {
      */
     public List<QueueEffect> effects() {
         owner.flush(out);
+        direct.flush(out, view.epoch(), owner.isIdle());
         outStreams.flush(out, view.epoch(), now);
         inStreams.flush(out);
         if (out.isEmpty()) {
@@ -614,17 +700,21 @@ public final class QueueBroker {
     }
 
     /**
-     * Delivers ended requests to their callers, and the broker's own requests to their queues, until there are no more.
+     * Delivers ended requests to their callers, and the broker's own requests and calls to their queues, until there
+     * are no more.
      */
     private void drain() {
         boolean isMoving = true;
         while (isMoving) {
             Work work = state.pollFinished();
             InternalRequest internal = work == null ? state.pollInternal() : null;
+            OpenCall call = work == null && internal == null ? direct.pollForOwner() : null;
             if (work != null) {
                 ended(work);
             } else if (internal != null) {
                 route(new OpenCall(0, internal.queue(), internal.request(), now + INTERNAL_NANOS, internal, now));
+            } else if (call != null) {
+                route(call);
             } else {
                 isMoving = false;
             }
@@ -638,11 +728,7 @@ public final class QueueBroker {
                 giveBack(work.queue, work.answer);
             }
         } else if (work.answer != null) {
-            Bytes nonce = work.nonceToSettle();
-            if (nonce != null) {
-                String queue = work.queue;
-                whenArrived(work.call, work.answer, () -> owner.settled(queue, nonce));
-            }
+            settle(work.call, work.answer, work.nonceToSettle());
             answered(work.call, work.answer);
         } else {
             localConsumers.remove(work.call.id);

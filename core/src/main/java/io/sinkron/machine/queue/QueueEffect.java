@@ -2,6 +2,7 @@ package io.sinkron.machine.queue;
 
 import io.sinkron.Answer;
 import io.sinkron.NodeId;
+import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.spi.QueueOp;
 import java.util.List;
 
@@ -20,6 +21,9 @@ public sealed interface QueueEffect {
             operations = List.copyOf(operations);
         }
     }
+
+    /** Proposes a command to the log. {@link QueueBroker#applied} takes the result. */
+    record Propose(long number, QueueCommand.Direct command) implements QueueEffect {}
 
     /** Completes a client's call, exactly once. */
     record Complete(long call, Answer answer) implements QueueEffect {}

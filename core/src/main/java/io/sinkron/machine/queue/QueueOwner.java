@@ -12,6 +12,7 @@ import io.sinkron.machine.queue.MoveTransfer.InternalRequest;
 import io.sinkron.machine.queue.OwnerState.OwnedQueue;
 import io.sinkron.machine.queue.OwnerState.OwnedQueue.Purpose;
 import io.sinkron.machine.queue.OwnerState.OwnedQueue.Step;
+import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.machine.queue.Work.Nonces;
 import io.sinkron.machine.queue.Work.Stage;
 import io.sinkron.spi.NewMessage;
@@ -148,6 +149,37 @@ final class QueueOwner {
                 queue.isSweepDue = true;
                 dirty.add(queue);
             }
+        }
+    }
+
+    /**
+     * Follows operations that a node has proposed by itself, as if this owner had asked for them. The log puts them and
+     * this owner's own answers in one order, so no waiting consumer misses a message.
+     */
+    void changed(QueueCommand.Execute part, QueueTables tables, long storeMillis, long now) {
+        QueueTable table = isOwner(part.queue()) ? tables.existing(part.queue()) : null;
+        if (table != null && !queues.containsKey(part.queue())) {
+            adopt(List.of(part.queue()));
+        }
+        OwnedQueue queue = table == null ? null : queues.get(part.queue());
+        if (queue != null) {
+            queue.isAbsent = false;
+            part.consumers().forEach(queue::delivered);
+            swept(queue, table.swept(storeMillis), now);
+            if (queue.hasMoves || !queue.parked.isEmpty()) {
+                dirty.add(queue);
+            } else {
+                queue.wakeHint = 0;
+            }
+        }
+    }
+
+    /** Looks at all queues anew, because a snapshot has replaced commands that {@link #changed} has not seen. */
+    void missedChanges() {
+        for (OwnedQueue queue : queues.values()) {
+            queue.unknownDelivered();
+            queue.isSweepDue = true;
+            dirty.add(queue);
         }
     }
 

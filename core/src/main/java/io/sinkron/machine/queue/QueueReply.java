@@ -11,7 +11,7 @@ import java.util.List;
 /** Answers of the queue service that are not one store operation's. Immutable. */
 public sealed interface QueueReply extends Answer {
     /**
-     * One answer for each operation of a {@link QueueCommand.Execute}.
+     * One answer for each operation of a {@link QueueCommand.Execute} or a {@link QueueCommand.Direct}.
      *
      * @param answers in the order of the operations
      */
@@ -34,6 +34,7 @@ public sealed interface QueueReply extends Answer {
     /**
      * An {@link Executed} as the replicated state remembers it from feature level 2 on; see {@link AnswerBodies}.
      *
+     * @param queue empty for a {@link QueueCommand.Direct}
      * @param answers their messages have no bodies and no headers
      */
     record Remembered(String queue, List<QueueAnswer> answers) implements QueueReply {

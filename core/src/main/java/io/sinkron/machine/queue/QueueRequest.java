@@ -1,5 +1,6 @@
 package io.sinkron.machine.queue;
 
+import io.sinkron.Bytes;
 import io.sinkron.spi.QueueOp;
 
 /** A client's request to a queue, at any node. Immutable. */
@@ -46,6 +47,11 @@ public sealed interface QueueRequest {
         /** Returns the same request with another wait. */
         public Dequeue waiting(long millis) {
             return millis == waitMillis ? this : new Dequeue(max, millis, visibilityMillis, consumer, kind);
+        }
+
+        /** Returns the store's operation for one attempt. */
+        QueueOp receive(Bytes nonce) {
+            return new QueueOp.Receive(max, visibilityMillis, consumer, nonce, kind);
         }
     }
 

@@ -203,6 +203,9 @@ public final class QueueTable extends ImageElement<QueueTable> {
     private long mark;
     private long sequence;
 
+    /** Only chooses the path of calls. No operation reads it and no snapshot has it, so replicas may differ in it. */
+    private boolean isAwaited = true;
+
     /**
      * Creates the table of a queue that doesn't exist yet and was never claimed.
      *
@@ -276,6 +279,44 @@ public final class QueueTable extends ImageElement<QueueTable> {
         return memory;
     }
 
+    /** Whether a receive would get a message, apart from what is due. */
+    boolean canDeliver() {
+        return !deliveries.isPaused() && contents.offeredCount() > 0;
+    }
+
+    /** Whether a message is ready, even if its group holds it back. */
+    boolean hasReady() {
+        return contents.readyCount() > 0;
+    }
+
+    /** Whether consumers probably wait at the owner whenever there is no message for them. */
+    boolean isAwaited() {
+        return isAwaited;
+    }
+
+    /**
+     * Corrects {@link #isAwaited} by the answers of a command that has delivered. The consumer of a direct command has
+     * not waited, and one that the owner has fed in the same command has. Any other delivery by the owner shows a wrong
+     * guess: a consumer has waited for a direct send, or none has for a send through the owner.
+     */
+    void guessWaiters(List<QueueAnswer> answers, boolean isDirect) {
+        boolean hasDelivered = false;
+        boolean hasFed = false;
+        for (QueueAnswer answer : answers) {
+            hasDelivered |= answer instanceof QueueAnswer.Received received
+                    && !received.deliveries().isEmpty();
+            hasFed |= answer instanceof QueueAnswer.Enqueued || answer instanceof QueueAnswer.Acked;
+        }
+        if (hasDelivered) {
+            isAwaited = !isDirect && (hasFed || !isAwaited);
+        }
+    }
+
+    /** Returns what a sweep that touches no message would answer. */
+    QueueAnswer.Swept swept(long nowMillis) {
+        return deliveries.swept(timeAt(nowMillis));
+    }
+
     /** Returns a stored or moving message as a page shows it. */
     Optional<Delivery> find(String id) {
         return Optional.ofNullable(contents.get(id))
@@ -334,8 +375,8 @@ public final class QueueTable extends ImageElement<QueueTable> {
 
     /**
      * Whether {@link #read} answers these operations at this time: the epoch is the stored one, and each operation is a
-     * {@code Peek}, {@code Stats} or {@code TakeMoves}, or a {@code Sweep} while there is nothing to sweep. O(1) for
-     * each.
+     * {@code Peek}, {@code Stats} or {@code TakeMoves}, or else changes nothing while there is nothing to sweep: a
+     * {@code Sweep}, or a {@code Receive} that finds no message. O(1) for each.
      */
     public boolean canRead(long callerEpoch, List<QueueOp> ops, long nowMillis) {
         if (callerEpoch != epoch) {
@@ -344,7 +385,8 @@ public final class QueueTable extends ImageElement<QueueTable> {
         long now = timeAt(nowMillis);
         boolean isSwept = !exists || !deliveries.isDue(now) && now < memory.nextEndMillis();
         for (QueueOp op : ops) {
-            if (!isRead(op) && !(isSwept && op instanceof QueueOp.Sweep)) {
+            boolean onlySweeps = op instanceof QueueOp.Sweep || op instanceof QueueOp.Receive && !canDeliver();
+            if (!isRead(op) && !(isSwept && onlySweeps)) {
                 return false;
             }
         }
@@ -362,7 +404,10 @@ public final class QueueTable extends ImageElement<QueueTable> {
         long now = timeAt(nowMillis);
         List<QueueAnswer> answers = new ArrayList<>(ops.size());
         for (QueueOp op : ops) {
-            if (!exists) {
+            if (op instanceof QueueOp.Receive) {
+                QueueAnswer.Swept swept = deliveries.swept(now);
+                answers.add(new QueueAnswer.Received(List.of(), swept.nextDueMillis(), swept.movesPending()));
+            } else if (!exists) {
                 answers.add(new QueueAnswer.NoSuchQueue(name));
             } else {
                 answers.add(op instanceof QueueOp.Sweep ? deliveries.swept(now) : answerRead(op, now));

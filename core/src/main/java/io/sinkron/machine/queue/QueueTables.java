@@ -140,6 +140,16 @@ public final class QueueTables {
         return answers;
     }
 
+    /** Performs the command of a queue's owner, or a part of a {@link QueueCommand.Direct}. */
+    public List<QueueAnswer> execute(QueueCommand.Execute part, boolean isDirect, long nowMillis) {
+        List<QueueAnswer> answers = execute(part.queue(), part.epoch(), part.operations(), nowMillis);
+        QueueTable table = existing.get(part.queue());
+        if (table != null) {
+            table.guessWaiters(answers, isDirect);
+        }
+        return answers;
+    }
+
     private QueueTable newTable(String queue) {
         QueueTable table = new QueueTable(queue, image);
         table.raiseLevel(level);
@@ -223,8 +233,8 @@ public final class QueueTables {
 
     /**
      * Whether {@link #read} can answer these operations at this time: the epoch is the queue's, and no operation would
-     * change anything. Such operations are {@code Peek}, {@code Stats} and {@code TakeMoves}, and a {@code Sweep} while
-     * nothing is due. O(1) for each.
+     * change anything. Such operations are {@code Peek}, {@code Stats} and {@code TakeMoves}; and while nothing is
+     * due, a {@code Sweep}, and a {@code Receive} that finds no message. O(1) for each.
      */
     public boolean canRead(String queue, long epoch, List<QueueOp> ops, long nowMillis) {
         return table(queue).canRead(epoch, ops, nowMillis);
@@ -240,6 +250,11 @@ public final class QueueTables {
     public Optional<List<QueueAnswer>> read(String queue, long epoch, List<QueueOp> ops, long nowMillis) {
         QueueTable table = table(queue);
         return table.canRead(epoch, ops, nowMillis) ? Optional.of(table.read(ops, nowMillis)) : Optional.empty();
+    }
+
+    /** Returns a queue's table for reading; null if the queue doesn't exist. */
+    QueueTable existing(String queue) {
+        return existing.get(queue);
     }
 
     /** Returns a queue's table for reading. */
@@ -439,6 +454,32 @@ public final class QueueTables {
             /** Takes an immutable copy. */
             public Execute {
                 operations = List.copyOf(operations);
+            }
+
+            /** Returns the sessions for which the operations receive. */
+            public List<String> consumers() {
+                List<String> consumers = new ArrayList<>(0);
+                for (QueueOp operation : operations) {
+                    if (operation instanceof QueueOp.Receive receive
+                            && !receive.consumer().isEmpty()) {
+                        consumers.add(receive.consumer());
+                    }
+                }
+                return consumers;
+            }
+        }
+
+        /**
+         * Operations that a node proposes for its own callers, whoever owns their queues; from feature level 2 on. The
+         * command is refused as a whole if its view has ended, or the session of one of its receives.
+         *
+         * @param viewEpoch the active view at the node. So a command of an excluded node can't take effect much later.
+         * @param parts each with the epoch of its queue's claim, as the node has seen it
+         */
+        record Direct(long viewEpoch, List<Execute> parts) implements QueueCommand {
+            /** Takes an immutable copy. */
+            public Direct {
+                parts = List.copyOf(parts);
             }
         }
 

@@ -1,6 +1,7 @@
 package io.sinkron.machine.queue;
 
 import io.sinkron.Answer;
+import io.sinkron.Bytes;
 import io.sinkron.Refusal;
 import io.sinkron.common.Arguments;
 import io.sinkron.queue.QueueSettings;
@@ -254,6 +255,21 @@ public final class RequestRules {
                 && request instanceof QueueRequest.Operate operate
                 && operate.operation() instanceof QueueOp.Drop;
         return isDropped ? new QueueAnswer.Done() : answer;
+    }
+
+    /**
+     * Returns the nonce that the store may forget once the caller has the answer; null if there is none. A request with
+     * an earlier attempt stays remembered, because that attempt may still be on its way to the store.
+     */
+    static Bytes nonceToSettle(QueueOp operation, boolean maybeDone, Answer answer) {
+        return !maybeDone
+                        && answer instanceof QueueAnswer.Enqueued
+                        && operation instanceof QueueOp.Enqueue enqueue
+                        && enqueue.remember()
+                                .filter(QueueOp.Remember::isByNonce)
+                                .isPresent()
+                ? enqueue.nonce()
+                : null;
     }
 
     /** Returns the approximate size of a request in bytes. */

@@ -144,8 +144,7 @@ final class Work {
      */
     QueueOp operation(Nonces nonces, int level) {
         if (request instanceof QueueRequest.Dequeue dequeue) {
-            return new QueueOp.Receive(
-                    dequeue.max(), dequeue.visibilityMillis(), dequeue.consumer(), nonces.next(), dequeue.kind());
+            return dequeue.receive(nonces.next());
         } else if (request instanceof QueueRequest.Operate operate) {
             if (maybeDone && level >= FeatureLevel.V2 && operate.operation() instanceof QueueOp.Ack ack) {
                 return new QueueOp.Ack(ack.receipts(), true);
@@ -176,19 +175,10 @@ final class Work {
         return nextStep != null && !RequestRules.isRepeatable(request);
     }
 
-    /**
-     * Returns the nonce that the store may forget once the caller has the answer; null if there is none. A request with
-     * an earlier attempt stays remembered, because that attempt may still be on its way to the store.
-     */
+    /** See {@link RequestRules#nonceToSettle}. */
     Bytes nonceToSettle() {
-        return !maybeDone
-                        && answer instanceof QueueAnswer.Enqueued
-                        && request instanceof QueueRequest.Operate operate
-                        && operate.operation() instanceof QueueOp.Enqueue enqueue
-                        && enqueue.remember()
-                                .filter(QueueOp.Remember::isByNonce)
-                                .isPresent()
-                ? enqueue.nonce()
+        return request instanceof QueueRequest.Operate operate
+                ? RequestRules.nonceToSettle(operate.operation(), maybeDone, answer)
                 : null;
     }
 

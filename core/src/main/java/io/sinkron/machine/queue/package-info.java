@@ -9,6 +9,6 @@
  * {@link io.sinkron.machine.queue.QueueEffect}s. Of {@code cluster} it uses only the view and the ring.
  *
  * <p>Invariants: an acknowledged enqueue is in the store; every call gets one answer by its deadline; a receipt affects
- * only its own delivery; only the owner with the latest claim accesses a queue; every buffer has a named limit.
+ * only its own delivery; a queue is accessed only under its latest claim; every buffer has a named limit.
  */
 package io.sinkron.machine.queue;

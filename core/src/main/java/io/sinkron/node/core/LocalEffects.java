@@ -7,6 +7,7 @@ import io.sinkron.cluster.View;
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.common.InvariantViolation;
 import io.sinkron.lock.LockOwner;
+import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.node.Outputs;
 import io.sinkron.node.group.LeaderDuties;
@@ -136,6 +137,11 @@ final class LocalEffects implements StateSink {
     @Override
     public void sessionOfNodeEnded(String session, NodeId node) {
         clients.commands().sessionEnded(session, node);
+    }
+
+    @Override
+    public void queuesChanged(QueueCommand.Direct command) {
+        services.queuesChanged(command, now);
     }
 
     @Override

@@ -30,6 +30,7 @@ import io.sinkron.machine.raft.ConfigurationFormat;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
+import io.sinkron.spi.QueueAnswer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -56,6 +57,8 @@ public final class ReplicatedState {
     private static final long FORGET_MILLIS = 5_000;
     private static final Refusal QUEUES_MOVED =
             new Refusal.Unavailable("the queues have moved to an external store", RETRY_MILLIS);
+    private static final Refusal OUTDATED =
+            new Refusal.Unavailable("the command's view or one of its sessions has ended", RETRY_MILLIS);
     private static final Refusal MEMORY_MOVED =
             new Refusal.Unavailable("the cache's memory has moved, or is about to", RETRY_MILLIS);
 
@@ -368,7 +371,7 @@ public final class ReplicatedState {
             applyLock(entry, id, lock, recorder);
         } else if (body instanceof QueueCommand queue) {
             // The sender doesn't know yet that the queues have moved. It will repeat the call at the right place.
-            Answer answer = hasQueues() ? applyQueue(queue) : QUEUES_MOVED;
+            Answer answer = hasQueues() ? applyQueue(queue, recorder.sink) : QUEUES_MOVED;
             recorder.answer(id, answer, remembered(body, answer));
         } else if (body instanceof MemoryCommand memoryCommand) {
             Answer answer = applyMemory(memoryCommand);
@@ -398,8 +401,8 @@ public final class ReplicatedState {
     private Answer remembered(CommandBody body, Answer answer) {
         if (level < FeatureLevel.V2) {
             return answer;
-        } else if (body instanceof QueueCommand.Execute execute && answer instanceof QueueReply.Executed executed) {
-            return AnswerBodies.remove(execute.queue(), executed);
+        } else if (answer instanceof QueueReply.Executed executed) {
+            return AnswerBodies.remove(body instanceof QueueCommand.Execute execute ? execute.queue() : "", executed);
         }
         boolean hasValue = answer instanceof MemoryCommand.Executed executed
                 && executed.answers().stream()
@@ -446,20 +449,43 @@ public final class ReplicatedState {
         return command instanceof LockCommand.ExpireSession expire ? expire.session() : "";
     }
 
-    private Answer applyQueue(QueueCommand command) {
+    private Answer applyQueue(QueueCommand command, StateSink sink) {
         if (command instanceof QueueCommand.Execute execute) {
-            long fullAt = fullAt();
-            queues.fullAt(fullAt);
-            Answer executed = new QueueReply.Executed(
-                    queues.execute(execute.queue(), execute.epoch(), execute.operations(), stampMillis));
-            queues.limitIds(budget.idBytes(fullAt == 0));
-            return executed;
+            return new QueueReply.Executed(execute(execute, false));
+        } else if (command instanceof QueueCommand.Direct direct) {
+            if (!isCurrent(direct)) {
+                return OUTDATED;
+            }
+            List<QueueAnswer> all = new ArrayList<>();
+            direct.parts().forEach(part -> all.addAll(execute(part, true)));
+            sink.queuesChanged(direct);
+            return new QueueReply.Executed(all);
         } else if (command instanceof QueueCommand.ForgetExpired) {
             queues.forgetExpired(stampMillis);
             return new LockAnswer.Done();
         }
         QueueCommand.ListQueues list = (QueueCommand.ListQueues) command;
         return new QueueReply.QueueList(queues.list(list.after(), list.limit(), stampMillis));
+    }
+
+    /** No owner would return messages that are delivered to a session after its end. */
+    private boolean isCurrent(QueueCommand.Direct command) {
+        for (QueueCommand.Execute part : command.parts()) {
+            for (String session : part.consumers()) {
+                if (!locks.hasSession(session)) {
+                    return false;
+                }
+            }
+        }
+        return command.viewEpoch() == view.active().epoch();
+    }
+
+    private List<QueueAnswer> execute(QueueCommand.Execute part, boolean isDirect) {
+        long fullAt = fullAt();
+        queues.fullAt(fullAt);
+        List<QueueAnswer> executed = queues.execute(part, isDirect, stampMillis);
+        queues.limitIds(budget.idBytes(fullAt == 0));
+        return executed;
     }
 
     private Answer applyMemory(MemoryCommand command) {

@@ -6,6 +6,7 @@ import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.View;
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.lock.LockOwner;
+import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import org.jspecify.annotations.NullMarked;
 
 /** Receives the effects that an applied command has at this node. */
@@ -55,6 +56,9 @@ public interface StateSink {
 
     /** A grant has ended without its holder. */
     default void grantRevoked(String session, CommandId grant) {}
+
+    /** Queues were changed without their owners. */
+    default void queuesChanged(QueueCommand.Direct command) {}
 
     /** A lock was touched. */
     void lockChanged(String lock, LockOwner owner, String what);

@@ -14,6 +14,7 @@ import io.sinkron.machine.queue.QueueEffect;
 import io.sinkron.machine.queue.QueueMessage;
 import io.sinkron.machine.queue.QueueReply;
 import io.sinkron.machine.queue.QueueRequest;
+import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.node.Asker;
 import io.sinkron.node.Call;
 import io.sinkron.node.Outputs;
@@ -138,6 +139,16 @@ final class QueueAdapter implements Service {
         broker.consumerEnded(session, new LockAnswer.SessionExpired(session), now);
     }
 
+    void changed(QueueCommand.Direct command, long now) {
+        broker.changed(command, stores.state().stampMillis(), now);
+    }
+
+    void stateReplaced() {
+        if (stores.state().hasQueues()) {
+            broker.missedChanges();
+        }
+    }
+
     @Override
     public void viewPrepared(ReplicatedState state, long now) {
         placeChanged(state);
@@ -232,6 +243,8 @@ final class QueueAdapter implements Service {
                 outputs.complete(done.call(), done.answer());
             } else if (effect instanceof QueueEffect.Store store) {
                 ask(store, now);
+            } else if (effect instanceof QueueEffect.Propose direct) {
+                stores.askLog(direct.command(), (answer, at) -> broker.applied(direct.number(), answer, at), now);
             } else if (effect instanceof QueueEffect.Moved moved) {
                 outputs.publish(new NodeEvent.QueueMoved(moved.queue(), self, moved.epoch()));
             } else {

@@ -16,6 +16,7 @@ import io.sinkron.machine.cluster.LeaseHolder;
 import io.sinkron.machine.cluster.ViewTable;
 import io.sinkron.machine.queue.QueueBroker;
 import io.sinkron.machine.queue.QueueReply;
+import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.node.Call;
 import io.sinkron.node.Input;
 import io.sinkron.node.NodeOptions;
@@ -71,7 +72,12 @@ public final class Services {
         this.incarnation = incarnation;
         this.ringSeed = options.ringSeed();
         this.lines = lines;
-        QueueBroker broker = new QueueBroker(options.queues(), self, incarnation, random);
+        QueueBroker broker = new QueueBroker(
+                options.queues(),
+                self,
+                incarnation,
+                random,
+                () -> stores.state().queues());
         this.cache = new CacheNode(options.cache(), self, incarnation, lines, random);
         this.lender = new Lender(
                 cache, options.limits().maxValueBytes(), options.lease().driftPpm());
@@ -169,6 +175,11 @@ public final class Services {
         queues.consumerEnded(session, now);
     }
 
+    /** Takes a command that has changed queues without their owners. */
+    public void queuesChanged(QueueCommand.Direct command, long now) {
+        queues.changed(command, now);
+    }
+
     /** Takes a new state or a changed view. */
     public void viewChanged(long now) {
         ReplicatedState state = stores.state();
@@ -196,6 +207,7 @@ public final class Services {
     public void stateReplaced(long now) {
         ReplicatedState state = stores.state();
         hasBeenMember |= state.view().active().has(self, incarnation);
+        queues.stateReplaced();
         if (state.view().active().epoch() > 0) {
             viewActive(state, now);
         }

@@ -218,6 +218,13 @@ public final class Stores {
         }
     }
 
+    /** Proposes a command of this node's broker. The asker gets the log's answer, or a refusal. */
+    void askLog(QueueCommand.Direct command, Asker asker, long now) {
+        Asker restoring = (answer, at) -> asker.answered(AnswerBodies.restore(answer, command, state().queues()), at);
+        proposer.submit(command, new Purpose.StoreCall(restoring), 0, now)
+                .ifPresent(refusal -> asker.answered(refusal, now));
+    }
+
     private void execute(CommandBody command, boolean isRead, Asker asker, long now) {
         if (!isRead) {
             propose(command, asker, now);

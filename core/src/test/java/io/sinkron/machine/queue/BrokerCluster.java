@@ -55,7 +55,8 @@ final class BrokerCluster {
         }
 
         void start() {
-            broker = new QueueBroker(options, id, incarnation, new SplittableRandom(random.nextLong()));
+            broker = new QueueBroker(
+                    options, id, incarnation, new SplittableRandom(random.nextLong()), QueueTables::new);
             broker.level(FeatureLevel.HIGHEST);
         }
 
