@@ -1,8 +1,8 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
-  <appender name="stdout" class="ch.qos.logback.core.ConsoleAppender">
-    <target>System.out</target>
+  <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
+    <target>System.err</target>
     <encoder>
       <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{20} - %msg%n</pattern>
     </encoder>
@@ -10,6 +10,6 @@
   <!-- Warns on every start that both epoll and io_uring are there. -->
   <logger name="io.lettuce.core.resource.Transports" level="ERROR"/>
   <root level="${SINKRON_LOG_LEVEL:-WARN}">
-    <appender-ref ref="stdout"/>
+    <appender-ref ref="stderr"/>
   </root>
 </configuration>

@@ -112,7 +112,7 @@ public final class LoopbackCluster implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        nodes.forEach(Sinkron::close);
+        nodes.forEach(Sinkron::halt);
         deleteTree(directory);
     }
 

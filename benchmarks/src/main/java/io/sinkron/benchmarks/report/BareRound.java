@@ -32,6 +32,7 @@ public final class BareRound implements Contender {
     private final Log log = new Log();
     private final List<Follower> followers = new ArrayList<>();
     private final ByteBuffer bytes = ByteBuffer.allocateDirect(BLOCK_BYTES);
+    private final int roundsEach;
     private long rounds;
 
     /** A file whose blocks exist, so that a sync writes no metadata. */
@@ -71,8 +72,9 @@ public final class BareRound implements Contender {
         }
     }
 
-    /** Starts the two other threads. */
-    public BareRound() throws IOException {
+    /** Starts the two other threads, for operations of this many rounds. */
+    public BareRound(int roundsEach) throws IOException {
+        this.roundsEach = roundsEach;
         try (ServerSocketChannel server = ServerSocketChannel.open()) {
             server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             for (int i = 0; i < 2; i++) {
@@ -102,6 +104,13 @@ public final class BareRound implements Contender {
 
     @Override
     public CompletionStage<?> operate(long number) throws IOException {
+        for (int i = 0; i < roundsEach; i++) {
+            round();
+        }
+        return DONE;
+    }
+
+    private void round() throws IOException {
         rounds++;
         for (Follower follower : followers) {
             follower.channel.write(bytes.clear().limit(1));
@@ -110,7 +119,6 @@ public final class BareRound implements Contender {
         while (!isAnswered()) {
             selector.select(key -> {});
         }
-        return DONE;
     }
 
     private boolean isAnswered() throws IOException {

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 
-/** A running system that does one kind of work. It is made with its public constructor, in a JVM of its own. Thread-safe. */
+/** A running system that does one kind of work. It is made with its public constructor, in its system's JVM. Thread-safe. */
 public interface Contender extends AutoCloseable {
     /** A stage that is complete. */
     CompletionStage<?> DONE = CompletableFuture.completedFuture(null);

@@ -1,42 +1,70 @@
 package io.sinkron.benchmarks.report;
 
 import java.nio.file.Files;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A system in a contest.
  *
  * @param name its name in the report
- * @param type the {@link Contender} that runs it; those of peers exist only if the jar was built with {@code -Ppeers}
  * @param promise the meaning of an answer: disk, acknowledgements, coherence
+ * @param type the {@link Contender} that runs it; those of peers exist only if the jar was built with {@code -Ppeers}
  * @param size the argument of the contender's constructor; 0 if it has none
- * @param heapGibibytes the heap of its JVM
+ * @param jvm where it runs
+ * @param paces the loads at which it is measured, ascending
  */
-record Entry(String name, String type, String promise, int size, int heapGibibytes) {
-    static Entry of(String name, Class<? extends Contender> type, String promise) {
-        return new Entry(name, type.getName(), promise, 0, 1);
+record Entry(String name, String promise, String type, int size, Jvm jvm, List<Pace> paces) {
+    /** Entries with equal JVMs share a process, and so its compiled code. */
+    record Jvm(String name, int heapGibibytes) {}
+
+    /** Returns an entry in Sinkron's JVM. */
+    static Entry of(String name, String promise, Class<? extends Contender> type, int... inFlight) {
+        return new Entry(name, promise, type.getName(), 0, new Jvm("Sinkron", 2), closed(inFlight));
     }
 
-    static Entry peer(String name, String type, String promise) {
-        return new Entry(name, "io.sinkron.benchmarks.peers." + type, promise, 0, 1);
+    /** Returns an entry in the JVM of the system that is the first word of its name. */
+    static Entry peer(String name, String promise, String type, int... inFlight) {
+        Jvm jvm = new Jvm(name.split("[ ,']")[0], 2);
+        return new Entry(name, promise, "io.sinkron.benchmarks.peers." + type, 0, jvm, closed(inFlight));
     }
 
-    boolean needsRedis() {
-        return type.contains("Redis");
+    private static List<Pace> closed(int... inFlight) {
+        return Arrays.stream(inFlight).mapToObj(Pace::closed).toList();
+    }
+
+    Entry sized(int argument) {
+        return new Entry(name, promise, type, argument, jvm, paces);
+    }
+
+    /** Returns this entry in a JVM of its own. */
+    Entry alone(int heapGibibytes) {
+        return new Entry(name, promise, type, size, new Jvm(name, heapGibibytes), paces);
+    }
+
+    Entry also(Pace pace) {
+        List<Pace> more = Stream.concat(paces.stream(), Stream.of(pace)).toList();
+        return new Entry(name, promise, type, size, jvm, more);
+    }
+
+    int widest() {
+        return paces.stream().mapToInt(Pace::inFlight).max().orElseThrow();
     }
 
     boolean needsServers() {
-        return type.startsWith(Servers.class.getName());
+        return type.startsWith(Requests.class.getName());
     }
 
     /** Returns why it can't run here; empty if it can. */
-    Optional<String> obstacle(boolean hasRedis) {
+    Optional<String> obstacle(RedisServers redis) {
         try {
             Class.forName(type, false, Entry.class.getClassLoader());
         } catch (ClassNotFoundException e) {
             return Optional.of("build with -Ppeers");
         }
-        if (needsRedis() && !hasRedis) {
+        if (type.contains("Redis") && redis.uri().isEmpty()) {
             return Optional.of("no redis-server on the path");
         }
         return needsServers() && !Files.exists(Servers.JAR) ? Optional.of("no " + Servers.JAR) : Optional.empty();

@@ -2,6 +2,7 @@ package io.sinkron.benchmarks.report;
 
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
+import io.sinkron.benchmarks.report.Mark.Figure;
 import io.sinkron.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,8 +23,8 @@ final class IdleClients {
     static final String TITLE = "1,000 idle clients on three members";
 
     private static final int COUNT = 1_000;
-    private static final double MARK_KILOBYTES = 50;
-    private static final double MARK_PERCENT = 10;
+    private static final Figure MARK_MEMORY = Figure.of(50, "KB");
+    private static final Figure MARK_PROCESSOR = Figure.of(10, "% of a core");
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     /** The pause after clients have connected, in which they move to the members that they prefer. */
@@ -75,7 +76,6 @@ final class IdleClients {
             clients.add(client());
             if (clients.size() % BATCH == 0) {
                 clients.forEach(client -> client.awaitReady(PATIENCE));
-                System.out.printf(Locale.ROOT, "  %,d clients are ready%n", clients.size());
             }
         }
         Use connected = measure("connected", SPREAD_MILLIS, clients);
@@ -119,7 +119,8 @@ final class IdleClients {
         Thread.sleep(pauseMillis);
         long used = members.processorNanos();
         long begin = System.nanoTime();
-        Thread.sleep(windowMillis);
+        // Without clients there are no keepalives to wait for.
+        Thread.sleep(clients.isEmpty() ? windowMillis / 2 : windowMillis);
         double percent = 100.0 * (members.processorNanos() - used) / (System.nanoTime() - begin);
         if (!clients.stream().allMatch(client -> client.cluster().isReady())) {
             throw new IllegalStateException("some clients are not ready in the phase '" + phase + "'");
@@ -138,11 +139,11 @@ final class IdleClients {
         double kilobytes = (with.bytes() - alone.bytes()) / 1_000.0 / COUNT;
         String processor = String.format(
                 Locale.ROOT,
-                "the members' processor time for all clients, %s (beyond %.1f %% without clients)",
+                "members' processor time for 1,000 idle clients, %s (beyond %.1f %% without them)",
                 when,
                 alone.percent());
         return List.of(
-                new Mark("the members' memory for each client, " + when, kilobytes, MARK_KILOBYTES, "KB"),
-                new Mark(processor, with.percent() - alone.percent(), MARK_PERCENT, "% of a core"));
+                Mark.within(MARK_MEMORY, "members' memory for each idle client, " + when, Figure.of(kilobytes, "KB")),
+                Mark.within(MARK_PROCESSOR, processor, Figure.of(with.percent() - alone.percent(), "% of a core")));
     }
 }

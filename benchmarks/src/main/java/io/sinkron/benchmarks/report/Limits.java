@@ -1,7 +1,5 @@
 package io.sinkron.benchmarks.report;
 
-import io.lettuce.core.RedisClient;
-import io.lettuce.core.ScriptOutputType;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -18,38 +16,17 @@ import java.util.Arrays;
  *
  * @param forceMicros median time to write 4 KiB to a file and sync it
  * @param roundTripMicros median time of a byte to another thread and back, over loopback TCP
- * @param scriptsPerSecond pipelined calls of an empty script that Redis answers; 0 if it wasn't asked
  */
-record Limits(double forceMicros, double roundTripMicros, double scriptsPerSecond) {
+record Limits(double forceMicros, double roundTripMicros) {
     private static final int ROUNDS = 400;
-    private static final int PIPELINE = 256;
     private static final double NANOS_PER_MICRO = 1_000;
 
     private interface Step {
         void run() throws IOException;
     }
 
-    /** @param redis the URI of a Redis server; empty for none */
-    static Limits measure(String redis) throws IOException {
-        return new Limits(force(), roundTrip(), redis.isEmpty() ? 0 : scripts(redis));
-    }
-
-    private static double scripts(String uri) throws IOException {
-        try (RedisClient client = RedisClient.create(uri);
-                var connection = client.connect()) {
-            String script = connection.sync().scriptLoad("return 1");
-            connection.setAutoFlushCommands(false);
-            return PIPELINE
-                    * 1e6
-                    / median(() -> {
-                        for (int i = 1; i < PIPELINE; i++) {
-                            connection.async().evalsha(script, ScriptOutputType.INTEGER);
-                        }
-                        var last = connection.async().evalsha(script, ScriptOutputType.INTEGER);
-                        connection.flushCommands();
-                        last.toCompletableFuture().join();
-                    });
-        }
+    static Limits measure() throws IOException {
+        return new Limits(force(), roundTrip());
     }
 
     private static double median(Step step) throws IOException {

@@ -35,12 +35,16 @@ final class Load {
         this.contender = contender;
     }
 
+    Contender contender() {
+        return contender;
+    }
+
     /**
      * Runs one window and waits until its last operation has ended.
      *
      * @param inFlight operations at a time; the bound of an open loop
      * @param rate operations a second in an open loop; 0 for a closed one
-     * @param millis the length of the window; 0 for a single operation
+     * @param millis the length of the window, preparations included
      */
     Window run(int inFlight, double rate, long millis) throws InterruptedException {
         times = new Recorder(LONGEST_NANOS, 3);
@@ -48,11 +52,12 @@ final class Load {
         callerBytes.set(0);
         long compiledMillis = COMPILERS.getTotalCompilationTime();
         long spent = 0;
-        long length = millis == 0 ? LONGEST_NANOS : millis * 1_000_000;
+        long length = millis * 1_000_000;
+        long opened = System.nanoTime();
         do {
             long first = numbers.get();
             boolean isRound = contender.prepare(first);
-            endNumber = millis == 0 ? first + 1 : isRound ? first + Contender.ROUND : Long.MAX_VALUE;
+            endNumber = isRound ? first + Contender.ROUND : Long.MAX_VALUE;
             long begin = System.nanoTime();
             endNanos = begin + length - spent;
             if (rate > 0) {
@@ -61,7 +66,7 @@ final class Load {
                 closed(inFlight);
             }
             spent += System.nanoTime() - begin;
-        } while (millis > 0 && spent < length);
+        } while (System.nanoTime() - opened < length);
         Histogram all = times.getIntervalHistogram();
         double seconds = spent / NANOS_PER_SECOND;
         return new Window(
@@ -96,7 +101,7 @@ final class Load {
                         .join();
                 record(begin);
             } catch (Exception e) {
-                failed.incrementAndGet();
+                fail(e);
             }
         }
         callerBytes.addAndGet(THREADS.getCurrentThreadAllocatedBytes());
@@ -116,9 +121,10 @@ final class Load {
                     });
                     return;
                 }
-                count(begin, operation.isCompletedExceptionally() ? new IllegalStateException() : null);
+                operation.join();
+                record(begin);
             } catch (Exception e) {
-                failed.incrementAndGet();
+                fail(e);
             }
         }
         ended.countDown();
@@ -161,7 +167,7 @@ final class Load {
                 open.decrementAndGet();
             });
         } catch (Exception e) {
-            failed.incrementAndGet();
+            fail(e);
             open.decrementAndGet();
         }
     }
@@ -170,7 +176,13 @@ final class Load {
         if (error == null) {
             record(begin);
         } else {
-            failed.incrementAndGet();
+            fail(error);
+        }
+    }
+
+    private void fail(Throwable error) {
+        if (failed.getAndIncrement() == 0) {
+            error.printStackTrace();
         }
     }
 

@@ -1,42 +1,59 @@
 package io.sinkron.benchmarks.report;
 
 import java.util.Locale;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A measured figure beside the most that the project allows for it.
+ * A row of the table of marks: a measured figure beside what the project asks of it. The components are its cells.
  *
- * @param unit follows both numbers
+ * @param beside the system that Sinkron is compared with, and its figure
  */
 @NullMarked
-record Mark(String what, double measured, double limit, String unit) {
-    /** Compares the first two contenders' times for one caller round by round, and takes the median ratio. */
-    static Mark of(Contest contest, Outcome outcome) {
-        Result ours = outcome.results().get(0);
-        Result other = outcome.results().get(1);
-        double[] ratios = IntStream.range(0, ours.windows().size())
-                .mapToDouble(i -> other.windows().get(i).perSecond()
-                        / ours.windows().get(i).perSecond())
-                .sorted()
-                .toArray();
-        return new Mark(
-                contest.title() + ": time beside " + other.entry().name(),
-                ratios[ratios.length / 2],
-                contest.mark(),
-                "×");
+record Mark(String what, String figure, String beside, String ratio, String mark, String verdict) {
+    static final String HEAD = "| work | Sinkron | beside | ratio | mark | |\n|---|---|---|---|---|---|";
+
+    /** A figure and its text, with the unit. */
+    record Figure(double value, String text) {
+        static Figure of(double value, String unit) {
+            return new Figure(value, String.format(Locale.ROOT, value < 10 ? "%.1f %s" : "%,.0f %s", value, unit));
+        }
+
+        static Figure time(double micros) {
+            Figure shown = micros < 1_000 ? of(micros, "µs") : of(micros / 1_000, "ms");
+            return new Figure(micros, shown.text());
+        }
     }
 
-    /** Returns the row of a table with the columns what, measured, mark and verdict. */
+    /** Returns the mark for a figure that may be at most this multiple of another one. */
+    static Mark atMost(double limit, String what, Figure ours, String other, Figure theirs) {
+        return ratio(what, ours, other, theirs, "≤ " + limit, ours.value() <= limit * theirs.value());
+    }
+
+    /** Returns the mark for a figure that must be at least this multiple of another one. */
+    static Mark atLeast(double limit, String what, Figure ours, String other, Figure theirs) {
+        return ratio(what, ours, other, theirs, "≥ " + limit, ours.value() >= limit * theirs.value());
+    }
+
+    /** Returns the mark for a figure with a limit of its own. */
+    static Mark within(Figure limit, String what, Figure ours) {
+        return new Mark(what, ours.text(), "", "", "≤ " + limit.text(), verdict(ours.value() <= limit.value()));
+    }
+
+    /** Returns the row of a mark that has no figure. */
+    static Mark missing(String what, String why) {
+        return new Mark(what, "", "", "", "", "not measured: " + why.replaceAll("[\\s|]+", " "));
+    }
+
+    private static Mark ratio(String what, Figure ours, String other, Figure theirs, String mark, boolean isMet) {
+        String ratio = String.format(Locale.ROOT, "%.2f ×", ours.value() / theirs.value());
+        return new Mark(what, ours.text(), other + ": " + theirs.text(), ratio, mark + " ×", verdict(isMet));
+    }
+
+    private static String verdict(boolean isMet) {
+        return isMet ? "met" : "**missed**";
+    }
+
     String row() {
-        return String.format(
-                Locale.ROOT,
-                "| %s | %.2f %s | %.1f %s | %s |",
-                what,
-                measured,
-                unit,
-                limit,
-                unit,
-                measured <= limit ? "met" : "**missed**");
+        return "| " + String.join(" | ", what, figure, beside, ratio, mark, verdict) + " |";
     }
 }

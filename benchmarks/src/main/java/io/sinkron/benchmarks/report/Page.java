@@ -8,8 +8,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
 
-/** Writes the report as a page with tables and one chart a contest. Not thread-safe. */
+/** Writes the report as a page: the marks, a summary and a chart for each contest, and all loads. Not thread-safe. */
 final class Page {
     private static final int BAR_HEIGHT = 22;
     private static final int LABEL_WIDTH = 250;
@@ -18,108 +20,127 @@ final class Page {
     private static final String DETAILS = "<!-- produced: contests -->";
     private static final String END = "<!-- end -->";
 
-    private final List<String> details = new ArrayList<>();
+    private final Path file;
+    private final List<String> conditions = new ArrayList<>();
+    private final List<String> marks = new ArrayList<>();
+    private final List<String> summaries = new ArrayList<>();
+    private final List<String> loads = new ArrayList<>();
     private final Map<String, String> charts = new LinkedHashMap<>();
 
-    void add(Contest contest, Outcome outcome) {
-        details.addAll(List.of("", "### " + contest.title(), ""));
-        List<Result> best = best(outcome);
-        if (best.size() > 1) {
-            charts.put(contest.name() + ".svg", chart(best));
-            details.addAll(List.of("![Operations a second at the best load](charts/" + contest.name() + ".svg)", ""));
-        }
-        details.addAll(List.of(
-                "| system | in flight | a second (slowest to fastest) | beside the first | p50 | p99 | p99.9 |",
-                "|---|---|---|---|---|---|---|"));
-        for (int i = 0; i < outcome.results().size(); i++) {
-            Result result = outcome.results().get(i);
-            Result first = outcome.results().get(i - i % best.size());
-            details.add(
-                    row(result, result.perSecond().median() / first.perSecond().median()));
-        }
-        details.add("");
-        best.stream()
-                .map(Result::entry)
-                .filter(entry -> !entry.promise().isEmpty())
-                .forEach(entry -> details.add("- " + entry.name() + ": " + entry.promise() + "."));
-        details.add("- The first operation of " + best.get(0).entry().name() + " in a cold JVM: "
-                + time(outcome.first().p50()) + ".");
-        List<String> allocated = outcome.results().stream()
-                .filter(result -> result.inFlight() == 1)
-                .map(result -> String.format(
-                        Locale.ROOT,
-                        "%,.0f B (%s)",
-                        result.median(Window::callerBytes),
-                        result.entry().name()))
-                .toList();
-        if (!allocated.isEmpty()) {
-            details.add("- A single caller's thread allocates for an operation: " + String.join("; ", allocated) + ".");
-        }
-        Limits limits = outcome.limits();
-        details.add(String.format(
-                Locale.ROOT,
-                "- The machine: %s to sync 4 KiB, %s for a round trip over loopback%s.",
-                time(limits.forceMicros()),
-                time(limits.roundTripMicros()),
-                limits.scriptsPerSecond() == 0
-                        ? ""
-                        : String.format(
-                                Locale.ROOT, ", %,.0f empty Redis scripts a second", limits.scriptsPerSecond())));
+    Page(Path file) {
+        this.file = file;
     }
 
-    /** Returns each contender's fastest closed loop, so that none is shown at a load under which it collapses. */
-    private static List<Result> best(Outcome outcome) {
-        Map<Entry, Result> best = new LinkedHashMap<>();
-        for (Result result : outcome.results()) {
-            if (result.rate() == 0) {
-                best.merge(
-                        result.entry(),
-                        result,
-                        (a, b) -> a.perSecond().median() >= b.perSecond().median() ? a : b);
-            }
+    void addCondition(String line) {
+        conditions.add(line);
+    }
+
+    void addMarks(List<Mark> more) {
+        more.forEach(mark -> marks.add(mark.row()));
+    }
+
+    /** Returns the table of marks. */
+    String marks() {
+        return "\n" + Mark.HEAD + "\n" + String.join("\n", marks);
+    }
+
+    /** Adds a contest's summary and its table of all loads, and returns the latter. */
+    String add(Contest contest, Outcome outcome, Effort effort) {
+        List<Result> best = contest.entries().stream()
+                .flatMap(entry -> outcome.best(entry, Integer.MAX_VALUE).stream())
+                .toList();
+        summaries.addAll(List.of("", "### " + contest.title(), ""));
+        List<Result> bars = bars(best);
+        if (bars.size() > 1) {
+            charts.put(contest.name() + ".svg", chart(bars));
+            summaries.addAll(List.of("![Operations a second at the best load](charts/" + contest.name() + ".svg)", ""));
         }
-        return List.copyOf(best.values());
+        summaries.add("| system | an answer means | best, a second | at | p50 | p99 | one caller, a second | p50 |");
+        summaries.add("|---|---|---|---|---|---|---|---|");
+        best.forEach(result -> summaries.add(summary(result, outcome.best(result.entry(), 1))));
+        outcome.failures()
+                .forEach((entry, why) ->
+                        summaries.addAll(List.of("", entry.name() + " was not measured: " + why + ".")));
+
+        List<String> table = new ArrayList<>();
+        table.add("| system | load | a second (slowest to fastest) | p50 | p99 | p99.9 | notes |");
+        table.add("|---|---|---|---|---|---|---|");
+        outcome.results().forEach(result -> table.add(row(result, effort)));
+        table.addAll(List.of("", circumstances(outcome)));
+        loads.addAll(List.of("", "### " + contest.title(), ""));
+        loads.addAll(table);
+        return String.join("\n", table);
+    }
+
+    /** Returns the results that a chart can compare: no fixed rates, and no entries that got only light loads. */
+    private static List<Result> bars(List<Result> best) {
+        int widest =
+                best.stream().mapToInt(result -> result.entry().widest()).max().orElse(0);
+        return best.stream()
+                .filter(result -> !result.pace().isOpen() && result.entry().widest() * 4 >= widest)
+                .toList();
     }
 
     void addMemory(Map<String, Double> bytes) {
-        details.addAll(List.of("", "### " + RedisMemory.NAME, "", "| | bytes a message |", "|---|---|"));
-        bytes.forEach((name, each) -> details.add(String.format(Locale.ROOT, "| %s | %.0f |", name, each)));
+        summaries.addAll(List.of("", "### " + RedisMemory.NAME, "", "| | bytes a message |", "|---|---|"));
+        bytes.forEach((name, each) -> summaries.add(String.format(Locale.ROOT, "| %s | %.0f |", name, each)));
     }
 
-    void addMarks(List<Mark> marks) {
-        details.addAll(List.of("", "### The marks for clients", "", "| | measured | at most | |", "|---|---|---|---|"));
-        marks.forEach(mark -> details.add(mark.row()));
+    private static String summary(Result best, Optional<Result> single) {
+        return cells(
+                best.entry().name(),
+                best.entry().promise(),
+                count(best.perSecond().median()) + (best.failed() == 0 ? "" : ", with failures"),
+                best.pace().text(),
+                time(best.median(Window::p50)),
+                time(best.median(Window::p99)),
+                single.map(result -> count(result.perSecond().median())).orElse(""),
+                single.map(result -> time(result.median(Window::p50))).orElse(""));
     }
 
-    void addRest(double busiestPercent) {
-        details.addAll(List.of("", "### Three idle server processes", ""));
-        details.add(String.format(Locale.ROOT, "The busiest uses %.2f %% of a core.", busiestPercent));
-    }
-
-    private static String row(Result result, double ratio) {
+    private static String row(Result result, Effort effort) {
+        List<String> notes = new ArrayList<>();
+        if (result.failed() > 0) {
+            notes.add(result.failed() + " operations failed");
+        }
+        double compilingMillis = result.median(Window::compilingMillis);
+        if (Window.isBusy(compilingMillis, effort.windowMillis())) {
+            notes.add("still compiling, " + count(compilingMillis) + " ms a window");
+        }
+        if (result.pace().inFlight() == 1) {
+            notes.add("the caller allocates " + count(result.median(Window::callerBytes)) + " B");
+        }
         Result.Spread speed = result.perSecond();
-        String load = result.rate() == 0
-                ? Integer.toString(result.inFlight())
-                : String.format(Locale.ROOT, "fixed rate, %,.0f", result.rate());
-        return String.format(
-                Locale.ROOT,
-                "| %s | %s | **%,.0f** (%,.0f to %,.0f)%s | %.2f × | %s | %s | %s |",
+        return cells(
                 result.entry().name(),
-                load,
-                speed.median(),
-                speed.min(),
-                speed.max(),
-                result.failed() == 0 ? "" : ", " + result.failed() + " failed",
-                ratio,
+                result.pace().text(),
+                "**" + count(speed.median()) + "** (" + count(speed.min()) + " to " + count(speed.max()) + ")",
                 time(result.median(Window::p50)),
                 time(result.median(Window::p99)),
-                time(result.median(Window::p999)));
+                time(result.median(Window::p999)),
+                String.join("; ", notes));
+    }
+
+    private static String circumstances(Outcome outcome) {
+        return String.format(
+                "Warm-up: %s. The machine took %s to sync 4 KiB, and %s for a round trip over loopback.",
+                outcome.warmUpSeconds().entrySet().stream()
+                        .map(jvm -> jvm.getKey() + " " + jvm.getValue() + " s")
+                        .collect(Collectors.joining("; ")),
+                time(outcome.limits().forceMicros()),
+                time(outcome.limits().roundTripMicros()));
+    }
+
+    private static String cells(String... cells) {
+        return "| " + String.join(" | ", cells) + " |";
+    }
+
+    private static String count(double value) {
+        return String.format(Locale.ROOT, "%,.0f", value);
     }
 
     private static String time(double micros) {
-        return micros < 1_000
-                ? String.format(Locale.ROOT, "%.0f µs", micros)
-                : String.format(Locale.ROOT, "%.1f ms", micros / 1_000);
+        return Mark.Figure.time(micros).text();
     }
 
     private static String chart(List<Result> results) {
@@ -148,7 +169,7 @@ final class Page {
                     LABEL_WIDTH,
                     y + 1,
                     speed.median() * scale,
-                    i == 0 ? "#2f5bea" : "#b9c2d3",
+                    results.get(i).entry().name().startsWith("Sinkron") ? "#2f5bea" : "#b9c2d3",
                     LABEL_WIDTH + speed.min() * scale,
                     y + 8,
                     LABEL_WIDTH + speed.max() * scale,
@@ -160,13 +181,17 @@ final class Page {
     }
 
     /** Writes the page, and the charts into a folder {@code charts} beside it. Text outside the page's markers stays. */
-    void write(Path file, List<String> conditions) throws IOException {
+    void write() throws IOException {
         Path folder = Files.createDirectories(file.toAbsolutePath().resolveSibling("charts"));
         for (Map.Entry<String, String> chart : charts.entrySet()) {
             Files.writeString(folder.resolve(chart.getKey()), chart.getValue());
         }
         List<String> page = new ArrayList<>(Files.exists(file) ? Files.readAllLines(file) : List.of("# Benchmarks"));
         replace(page, CONDITIONS, conditions);
+        List<String> details = new ArrayList<>(List.of("", "## Marks", marks(), "", "## Each system at its best"));
+        details.addAll(summaries);
+        details.addAll(List.of("", "## All loads"));
+        details.addAll(loads);
         replace(page, DETAILS, details);
         Files.write(file, page);
     }

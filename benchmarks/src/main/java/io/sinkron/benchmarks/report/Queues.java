@@ -1,10 +1,7 @@
 package io.sinkron.benchmarks.report;
 
-import io.sinkron.Bytes;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
-import io.sinkron.queue.ClientQueues;
-import io.sinkron.queue.ClientQueues.ClientMessage;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueConsumer;
@@ -14,7 +11,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -25,9 +21,6 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class Queues {
     private static final int QUEUES = 8;
-
-    /** Messages that are sent, received and acknowledged together. */
-    static final int BATCH = 64;
 
     private Queues() {}
 
@@ -51,10 +44,7 @@ public final class Queues {
 
         @Override
         public CompletionStage<?> operate(long number) {
-            return cycle(number, (int) (number % queues.get(0).size()));
-        }
-
-        CompletionStage<?> cycle(long number, int index) {
+            int index = (int) (number % queues.get(0).size());
             MessageQueue<byte[]> queue =
                     queues.get((int) (number % queues.size())).get(index);
             return queue.sendAsync(Message.of(VALUE), PATIENT)
@@ -113,7 +103,7 @@ public final class Queues {
         }
     }
 
-    /** A key prefix belongs to one cluster, and each contender is a process and a cluster of its own. */
+    /** A key prefix belongs to one cluster, and a process has one such cluster. */
     private static void useRedis(Sinkron.Builder builder) {
         RedisOptions options = RedisOptions.DEFAULT.withPrefix(
                 "benchmark-" + ProcessHandle.current().pid());
@@ -126,72 +116,10 @@ public final class Queues {
     }
 
     /** Queues in Redis. */
-    public static final class RedisQueues extends QueueCycles {
+    public static final class InRedis extends QueueCycles {
         /** Starts the nodes. */
-        public RedisQueues() throws IOException {
+        public InRedis() throws IOException {
             super(QUEUES, Queues::useRedis);
-        }
-    }
-
-    /** Queues in a store that costs next to nothing. */
-    public static final class HeapQueues extends QueueCycles {
-        /** Starts the nodes. */
-        public HeapQueues() throws IOException {
-            super(QUEUES, builder -> builder.queueStore(new HeapQueueStore()));
-        }
-    }
-
-    /** A queue for each caller. */
-    private abstract static class OwnQueueCycles extends QueueCycles {
-        private final OwnQueues own = new OwnQueues(CALLERS);
-
-        OwnQueueCycles(Consumer<Sinkron.Builder> more) throws IOException {
-            super(CALLERS, more);
-        }
-
-        @Override
-        public CompletionStage<?> operate(long number) {
-            return own.run(i -> cycle(number, i));
-        }
-    }
-
-    /** Queues in Redis, one for each caller. */
-    public static final class RedisOwnQueues extends OwnQueueCycles {
-        /** Starts the nodes. */
-        public RedisOwnQueues() throws IOException {
-            super(Queues::useRedis);
-        }
-    }
-
-    /** Queues in a store that costs next to nothing, one for each caller. */
-    public static final class HeapOwnQueues extends OwnQueueCycles {
-        /** Starts the nodes. */
-        public HeapOwnQueues() throws IOException {
-            super(builder -> builder.queueStore(new HeapQueueStore()));
-        }
-    }
-
-    /** Queues in Redis, for {@link #BATCH} messages at a time. */
-    public static final class RedisBatches extends OnCluster {
-        private static final List<Message<Bytes>> MESSAGES = Collections.nCopies(BATCH, Message.of(Bytes.wrap(VALUE)));
-
-        private final OwnQueues own = new OwnQueues(CALLERS);
-
-        /** Starts the nodes. */
-        public RedisBatches() throws IOException {
-            super(Queues::useRedis);
-        }
-
-        @Override
-        public CompletionStage<?> operate(long number) {
-            ClientQueues queues = node(number).queues().clientQueues();
-            return own.run(i -> queues.enqueueAsync("batches-" + i, MESSAGES, PATIENT)
-                    .thenCompose(sent -> queues.dequeueAsync(
-                            "batches-" + i, BATCH, Duration.ofSeconds(10), Duration.ZERO, "", PATIENT))
-                    .thenCompose(received -> queues.ackAsync(
-                            "batches-" + i,
-                            received.stream().map(ClientMessage::receipt).toList(),
-                            PATIENT)));
         }
     }
 }

@@ -4,14 +4,12 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 
 /**
- * All windows of one contender at one number of operations in flight.
+ * All windows of one contender at one load.
  *
  * @param entry the contender
- * @param inFlight operations at a time
- * @param rate operations a second in an open loop; 0 for a closed one
  * @param windows one a round, in order
  */
-record Result(Entry entry, int inFlight, double rate, List<Window> windows) {
+record Result(Entry entry, Pace pace, List<Window> windows) {
     /** Minimum, median and maximum. */
     record Spread(double min, double median, double max) {}
 

@@ -2,26 +2,21 @@ package io.sinkron.benchmarks.peers;
 
 import com.hazelcast.cp.lock.FencedLock;
 import io.sinkron.benchmarks.report.Contender;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 
 /** Fenced locks of Hazelcast's CP subsystem, three members. */
 public final class HazelcastLocks implements Contender {
-    private static final int LOCKS = 1_024;
+    private final List<List<FencedLock>> locks;
 
-    private final Hazelcasts members = new Hazelcasts(3);
-    private final List<List<FencedLock>> locks = new ArrayList<>();
-
-    /** Starts the members. */
-    public HazelcastLocks() {
-        members.all().forEach(member -> {
-            List<FencedLock> ofMember = new ArrayList<>();
-            for (int i = 0; i < LOCKS; i++) {
-                ofMember.add(member.getCPSubsystem().getLock("lock-" + i));
-            }
-            locks.add(ofMember);
-        });
+    /** Fetches each member's proxies of this many locks once, because fetching one is a command of its own. */
+    public HazelcastLocks(int count) {
+        locks = Hazelcasts.members().parallelStream()
+                .map(member -> IntStream.range(0, count)
+                        .mapToObj(i -> member.getCPSubsystem().getLock("lock-" + i))
+                        .toList())
+                .toList();
     }
 
     @Override
@@ -31,14 +26,13 @@ public final class HazelcastLocks implements Contender {
 
     @Override
     public CompletionStage<?> operate(long number) {
-        FencedLock lock = locks.get((int) (number % locks.size())).get((int) (number % LOCKS));
+        List<FencedLock> ofMember = locks.get((int) (number % locks.size()));
+        FencedLock lock = ofMember.get((int) (number % ofMember.size()));
         lock.lock();
         lock.unlock();
         return DONE;
     }
 
     @Override
-    public void close() {
-        members.close();
-    }
+    public void close() {}
 }

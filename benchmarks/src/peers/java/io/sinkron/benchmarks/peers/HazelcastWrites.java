@@ -7,14 +7,12 @@ import java.util.concurrent.CompletionStage;
 
 /** A map of Hazelcast with one backup, on three members. */
 public abstract class HazelcastWrites implements Contender {
-    private static final int KEYS = 1_024;
-    private static final byte[] VALUE = new byte[100];
+    private static final byte[] VALUE = new byte[VALUE_BYTES];
 
-    private final Hazelcasts members = new Hazelcasts(0);
     private final List<IMap<Long, byte[]>> maps;
 
     HazelcastWrites(String name) {
-        maps = members.all().stream()
+        maps = Hazelcasts.members().stream()
                 .map(member -> member.<Long, byte[]>getMap(name))
                 .toList();
     }
@@ -62,7 +60,5 @@ public abstract class HazelcastWrites implements Contender {
     }
 
     @Override
-    public void close() {
-        members.close();
-    }
+    public void close() {}
 }

@@ -6,23 +6,26 @@ import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Three Hazelcast members in this process, over loopback TCP. */
-final class Hazelcasts implements AutoCloseable {
+/** Three Hazelcast members in this process, over loopback TCP. They take long to start, so all contenders share them. */
+final class Hazelcasts {
     /** The name of the map that has near caches. */
     static final String NEAR_CACHED = "near";
 
     private static final int PORT = 15_701;
 
-    private final List<HazelcastInstance> members = new ArrayList<>();
+    private static final List<HazelcastInstance> MEMBERS = new CopyOnWriteArrayList<>();
 
-    /** @param cpMembers 3 for the CP subsystem, 0 without it */
-    Hazelcasts(int cpMembers) {
+    private Hazelcasts() {}
+
+    private static void start() {
         List<Thread> starts = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             Config config = new Config();
             config.setClusterName("benchmark");
             config.setProperty("hazelcast.logging.type", "slf4j");
+            config.setProperty("hazelcast.wait.seconds.before.join", "0");
             config.getNetworkConfig()
                     .setPort(PORT)
                     .getInterfaces()
@@ -36,14 +39,9 @@ final class Hazelcasts implements AutoCloseable {
                     .setEnabled(true)
                     .addMember("127.0.0.1");
             config.getMapConfig(NEAR_CACHED).setNearCacheConfig(new NearCacheConfig());
-            config.getCPSubsystemConfig().setCPMemberCount(cpMembers);
+            config.getCPSubsystemConfig().setCPMemberCount(3);
             // All members must be there before the CP subsystem is, so they start at once.
-            Thread start = new Thread(() -> {
-                HazelcastInstance member = Hazelcast.newHazelcastInstance(config);
-                synchronized (members) {
-                    members.add(member);
-                }
-            });
+            Thread start = new Thread(() -> MEMBERS.add(Hazelcast.newHazelcastInstance(config)));
             starts.add(start);
             start.start();
         }
@@ -56,12 +54,11 @@ final class Hazelcasts implements AutoCloseable {
         });
     }
 
-    List<HazelcastInstance> all() {
-        return members;
-    }
-
-    @Override
-    public void close() {
-        Hazelcast.shutdownAll();
+    /** Returns the members, and starts them at the first call. */
+    static synchronized List<HazelcastInstance> members() {
+        if (MEMBERS.isEmpty()) {
+            start();
+        }
+        return MEMBERS;
     }
 }

@@ -11,12 +11,12 @@ import org.infinispan.AdvancedCache;
 import org.infinispan.configuration.cache.CacheMode;
 import org.infinispan.configuration.cache.ConfigurationBuilder;
 import org.infinispan.configuration.global.GlobalConfigurationBuilder;
+import org.infinispan.context.Flag;
 import org.infinispan.manager.DefaultCacheManager;
 
 /** A cache of Infinispan on three nodes, over loopback TCP. */
 public abstract class InfinispanWrites implements Contender {
-    private static final int KEYS = 1_024;
-    private static final byte[] VALUE = new byte[100];
+    private static final byte[] VALUE = new byte[VALUE_BYTES];
 
     private final List<DefaultCacheManager> managers = new ArrayList<>();
     private final List<AdvancedCache<Long, byte[]>> caches = new ArrayList<>();
@@ -34,7 +34,8 @@ public abstract class InfinispanWrites implements Contender {
                             .cacheMode(mode)
                             .build());
             managers.add(manager);
-            caches.add(manager.<Long, byte[]>getCache("work").getAdvancedCache());
+            // Nobody reads the previous value that a put returns.
+            caches.add(manager.<Long, byte[]>getCache("work").getAdvancedCache().withFlags(Flag.IGNORE_RETURN_VALUES));
         }
         while (managers.stream().anyMatch(manager -> manager.getMembers().size() < managers.size())) {
             Thread.onSpinWait();

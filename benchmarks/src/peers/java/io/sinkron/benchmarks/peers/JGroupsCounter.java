@@ -26,7 +26,7 @@ import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.protocols.raft.REDIRECT;
 import org.jgroups.raft.blocks.CounterService;
 
-/** A counter of jgroups-raft: each increment is one command in the log, which is synced. */
+/** A counter of jgroups-raft: each increment is one command in the log, which is synced. An operation is two. */
 public final class JGroupsCounter implements Contender {
     private static final int PORT = 17_800;
     private static final List<String> MEMBERS = List.of("A", "B", "C");
@@ -86,7 +86,8 @@ public final class JGroupsCounter implements Contender {
 
     @Override
     public CompletionStage<?> operate(long number) {
-        return counters.get((int) (number % counters.size())).incrementAndGet();
+        AsyncCounter counter = counters.get((int) (number % counters.size()));
+        return counter.incrementAndGet().thenCompose(first -> counter.incrementAndGet());
     }
 
     @Override

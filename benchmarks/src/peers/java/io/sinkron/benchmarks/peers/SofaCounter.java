@@ -21,8 +21,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A counter on SOFAJRaft with its default log, which is synced. SOFAJRaft doesn't forward, so all calls go to the leader. */
-public final class SofaCounter implements Contender {
+/** A counter on SOFAJRaft with its default log, which is synced. SOFAJRaft doesn't forward, so all calls go to the leader. An operation is two commands, one after the other, as a lock pair is. */
+public class SofaCounter implements Contender {
     private final List<RaftGroupService> members = new ArrayList<>();
     private final CompletableFuture<Void> elected = new CompletableFuture<>();
 
@@ -43,6 +43,24 @@ public final class SofaCounter implements Contender {
             members.add(member);
         }
         elected.get(1, TimeUnit.MINUTES);
+    }
+
+    /** Threads that wait for each command. */
+    public static final class Blocking extends SofaCounter {
+        /** Starts three members and waits for a leader. */
+        public Blocking() throws Exception {}
+
+        @Override
+        public CompletionStage<?> operate(long number) {
+            increment().join();
+            increment().join();
+            return DONE;
+        }
+
+        @Override
+        public boolean isBlocking() {
+            return true;
+        }
     }
 
     private final class Counter extends StateMachineAdapter {
@@ -75,6 +93,10 @@ public final class SofaCounter implements Contender {
 
     @Override
     public CompletionStage<?> operate(long number) {
+        return increment().thenCompose(first -> increment());
+    }
+
+    CompletableFuture<Void> increment() {
         CompletableFuture<Void> applied = new CompletableFuture<>();
         leader().apply(new Task(ByteBuffer.allocate(Long.BYTES), status -> {
             if (status.isOk()) {

@@ -1,0 +1,258 @@
+package io.sinkron.benchmarks.report;
+
+import static io.sinkron.benchmarks.report.Goal.Kind.MEAN_TIME;
+import static io.sinkron.benchmarks.report.Goal.Kind.MEDIAN_TIME;
+import static io.sinkron.benchmarks.report.Goal.Kind.RATE;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.NullMarked;
+
+/** The report's contests, with their entries, loads and marks. */
+@NullMarked
+final class Contests {
+    private static final String ON_DISKS = "on a majority's disks";
+    private static final String IN_MEMORY = "in a majority's memory";
+    private static final String IN_REDIS = "in one Redis, synced once a second";
+    private static final String IN_SYNCED_REDIS = "on the disk of one Redis";
+    private static final String COUNTER = "two increments " + ON_DISKS;
+    private static final Pace LIGHT = new Pace(16, 200);
+
+    /** A load that all entries of the long report's main contests can bear. */
+    private static final Pace STEADY = new Pace(64, 2_000);
+
+    private final boolean isShort;
+
+    private Contests(boolean isShort) {
+        this.isShort = isShort;
+    }
+
+    /** Returns all contests, in an order in which few JVMs are alive at a time. The short report has fewer entries. */
+    static List<Contest> all(boolean isShort) {
+        return new Contests(isShort).all();
+    }
+
+    private List<Contest> all() {
+        return List.of(
+                locks(),
+                contended(),
+                clientLocks(),
+                queues(),
+                subscription(),
+                handover(),
+                sharedWrites(),
+                invalidations(),
+                hits(),
+                misses(),
+                deadlock(),
+                http(),
+                growth("locks", "Lock and unlock beside held locks", Locks.AmongHeld.class, 6, 1, 1_000_000),
+                growth("queues", "Send, receive and acknowledge", Queues.ManyQueues.class, 1, 1, 100, 10_000),
+                growth("lines", "Write and read in one full cache", Caches.ManyLines.class, 9, 100_000, 5_000_000),
+                growth("nodes", "Lock and unlock in larger clusters", Locks.ManyNodes.class, 1, 3, 5, 7));
+    }
+
+    private Entry steady(Entry entry) {
+        return isShort ? entry : entry.also(STEADY);
+    }
+
+    private Contest withInLong(Contest contest, Entry more) {
+        return isShort ? contest : contest.with(more);
+    }
+
+    private Contest locks() {
+        Entry async = steady(Entry.of("Sinkron", ON_DISKS, Locks.Pairs.class, 256));
+        Entry threads = Entry.of("Sinkron, threads", ON_DISKS, Locks.Blocking.class, 1, 16);
+        Entry memory = Entry.of("Sinkron, volatileLog(), threads", IN_MEMORY, Locks.Volatile.class, 1, 16, 64);
+        Entry hazelcast = steady(Entry.peer("Hazelcast CP, threads", IN_MEMORY, "HazelcastLocks", 1, 16, 64))
+                .sized(Contender.KEYS);
+        Entry redisson = steady(Entry.peer("Redisson", IN_REDIS, "RedissonLocks", 1, 64));
+        String atLeader = COUNTER + ", called at the leader";
+        Entry sofa = steady(Entry.peer("SOFAJRaft", atLeader, "SofaCounter", 256));
+        Entry sofaThreads = Entry.peer("SOFAJRaft, threads", atLeader, "SofaCounter$Blocking", 1, 16);
+        Entry bare = Entry.of("two bare rounds", "4 KiB " + ON_DISKS + ", twice", BareRound.class, 1)
+                .sized(2)
+                .alone(1);
+        Contest contest = new Contest(
+                "locks",
+                "Lock and unlock: two commands",
+                115,
+                List.of(async, threads, memory, hazelcast, redisson, sofa, sofaThreads, bare),
+                List.of(
+                        new Goal("lock pair of one blocking thread, p50", threads, bare, 1, MEDIAN_TIME, 1.5),
+                        new Goal("lock pairs, 16 threads", threads, sofaThreads, 16, RATE, 1.4),
+                        new Goal("lock pairs, 256 in flight", async, sofa, 256, RATE, 1),
+                        new Goal("`volatileLog()`, 1 thread", memory, hazelcast, 1, RATE, 1),
+                        new Goal("`volatileLog()`, 16 threads", memory, hazelcast, 16, RATE, 1),
+                        new Goal("`volatileLog()`, 64 threads", memory, hazelcast, 64, RATE, 1)));
+        return withInLong(contest, steady(Entry.peer("jgroups-raft", COUNTER, "JGroupsCounter", 1, 64, 256)));
+    }
+
+    private static Contest contended() {
+        Entry ours = Entry.of("Sinkron, volatileLog()", IN_MEMORY, Locks.Contended.class, 4, 16);
+        Entry hazelcast =
+                Entry.peer("Hazelcast CP", IN_MEMORY, "HazelcastLocks", 4, 16).sized(1);
+        return new Contest(
+                "contended",
+                "Lock and unlock one lock that all threads want",
+                20,
+                List.of(ours, hazelcast),
+                List.of(new Goal("`volatileLog()`, one lock for 16 threads", ours, hazelcast, 16, RATE, 1)));
+    }
+
+    private static Contest clientLocks() {
+        Entry client = Entry.of("Sinkron, a client", ON_DISKS + ", through a follower", Locks.AtClient.class, 1, 256);
+        Entry follower = Entry.of("a follower", ON_DISKS, Locks.AtFollower.class, 1, 256);
+        return new Contest(
+                "clients-locks",
+                "Lock and unlock at a client",
+                20,
+                List.of(client, follower),
+                List.of(new Goal("lock pair at a client, one caller", client, follower, 1, MEAN_TIME, 1.3)));
+    }
+
+    private Contest queues() {
+        Entry ours = steady(Entry.of("Sinkron", ON_DISKS, Queues.Cycles.class, 1, 64, 256));
+        Entry redisson = steady(Entry.peer("Redisson with ack", IN_REDIS, "RedissonAcknowledged", 1, 64, 256));
+        Entry synced = Entry.peer(
+                "Redisson with ack, appendfsync always", IN_SYNCED_REDIS, "RedissonAcknowledged$Synced", 1, 64);
+        Contest contest = new Contest(
+                "queues",
+                "Send, receive and acknowledge a message of 100 bytes, 8 queues",
+                50,
+                List.of(ours, redisson, synced),
+                List.of(
+                        new Goal("queue cycles, 64 in flight", ours, redisson, 64, RATE, 0.8),
+                        new Goal("queue cycles, 256 in flight", ours, redisson, 256, RATE, 2)));
+        return withInLong(contest, steady(Entry.of("Sinkron on Redis", IN_REDIS, Queues.InRedis.class, 1, 64, 256)));
+    }
+
+    private static Contest subscription() {
+        Entry ours = Entry.of("Sinkron, default subscription", ON_DISKS, Queues.Subscriptions.class, 1_024)
+                .sized(1);
+        Entry stream = stream(64, 1_024).sized(1);
+        Entry wide = Entry.peer("Redisson's stream, 512 at a time", IN_SYNCED_REDIS, "RedissonStreams$Wide", 1_024);
+        return new Contest(
+                "subscription",
+                "Messages from producers to the handler of one subscription",
+                26,
+                List.of(ours, stream, wide),
+                List.of(new Goal("producer → default subscription", ours, stream, 1_024, RATE, 3)));
+    }
+
+    /** With nine queues, the figure doesn't depend on the roles of one queue's owner and subscriber. */
+    private static Contest handover() {
+        Entry ours = Entry.of("Sinkron, default subscription", ON_DISKS, Queues.Subscriptions.class)
+                .sized(9)
+                .also(LIGHT);
+        Entry stream = stream().sized(9).also(LIGHT);
+        return new Contest(
+                "handover",
+                "From send to handler at a light rate, 9 queues",
+                14,
+                List.of(ours, stream),
+                List.of(new Goal("send to handler at a light rate, p50", ours, stream, 16, MEDIAN_TIME, 1.1)));
+    }
+
+    private static Entry stream(int... inFlight) {
+        return Entry.peer("Redisson's stream, 17 at a time", IN_SYNCED_REDIS, "RedissonStreams", inFlight);
+    }
+
+    private Contest sharedWrites() {
+        Entry ours = steady(Entry.of("Sinkron", "readers fetch the value", Caches.SharedWrites.class, 1, 256));
+        Entry infinispan = steady(Entry.peer(
+                "Infinispan, replicated",
+                "the write brings the value to all",
+                "InfinispanWrites$Replicating",
+                1,
+                64,
+                256));
+        Contest contest = new Contest(
+                "shared-writes",
+                "Write at one node, then read at the two others",
+                48,
+                List.of(ours, infinispan),
+                List.of(new Goal("write, then read at two other nodes", ours, infinispan, 256, RATE, 0.5)));
+        return withInLong(
+                contest,
+                steady(Entry.peer("Hazelcast map", "reads ask the owner", "HazelcastWrites$Plain", 1, 64, 256)));
+    }
+
+    private Contest invalidations() {
+        Entry ours = Entry.of("Sinkron", "copies are gone; two nodes have the value", Caches.Invalidations.class, 256);
+        Entry infinispan = Entry.peer(
+                "Infinispan, invalidation",
+                "copies are gone; one node has the value",
+                "InfinispanWrites$Invalidating",
+                256);
+        Entry hazelcast = Entry.peer(
+                "Hazelcast near cache",
+                "copies go later; two nodes have the value",
+                "HazelcastWrites$Invalidating",
+                256);
+        String title = "Write a key of which two other nodes have copies";
+        return withInLong(new Contest("invalidations", title, 22, List.of(ours, infinispan), List.of()), hazelcast);
+    }
+
+    /** In one JVM, the loop that calls the caches would be compiled for the first of them. */
+    private Contest hits() {
+        Entry ours = Entry.of("Sinkron", "linearizable", Hits.Strict.class, 1).alone(1);
+        Entry tick = Entry.of("Sinkron, ReadMode.TICK", "linearizable unless the process pauses", Hits.Tick.class, 1)
+                .alone(1);
+        Entry client = Entry.of("Sinkron, a client", "linearizable", Hits.AtClient.class, 1)
+                .alone(1);
+        Entry caffeine = Entry.of("Caffeine", "this process only", Hits.OfCaffeine.class, 1)
+                .alone(1);
+        Contest contest = new Contest(
+                "hits",
+                "1,000 hits of a local cache, at a member and at clients",
+                32,
+                List.of(ours, tick, client, caffeine),
+                List.of(new Goal("1,000 cache hits at a client", client, caffeine, 1, MEAN_TIME, 1.5)));
+        return withInLong(
+                contest,
+                Entry.of("ConcurrentHashMap", "this process only", Hits.OfMap.class, 1)
+                        .alone(1));
+    }
+
+    private static Contest misses() {
+        return inLong(
+                "misses",
+                "Read a key that this node doesn't have",
+                Entry.of("Sinkron, modified elsewhere", "from the writer", Caches.ModifiedReads.class, 1, 64, 256),
+                Entry.of("Sinkron, clean", "from main memory", Caches.CleanReads.class, 1, 64, 256));
+    }
+
+    private static Contest deadlock() {
+        return inLong(
+                "deadlock",
+                "Refuse a deadlock of 10,000 owners",
+                Entry.of("Sinkron", "the lock table alone", Locks.Deadlocks.class, 1));
+    }
+
+    private Contest http() {
+        return inLong(
+                "http",
+                "Requests to three server processes",
+                steady(Entry.of("lock and unlock", ON_DISKS, Requests.LockPairs.class, 1, 64, 256))
+                        .alone(1),
+                steady(Entry.of("GET /cache/k", "a hit of the node's cache", Requests.Reads.class, 1, 64, 256))
+                        .alone(1));
+    }
+
+    /** Returns a contest of Sinkron with itself at several sizes. The largest needs 20 GiB of memory. */
+    private static Contest growth(
+            String things, String title, Class<? extends Contender> type, int heapGibibytes, int... sizes) {
+        Entry[] entries = Arrays.stream(sizes)
+                .mapToObj(size -> Entry.of(String.format(Locale.ROOT, "%s: %,d", things, size), "", type, 1, 256)
+                        .sized(size)
+                        .alone(heapGibibytes))
+                .toArray(Entry[]::new);
+        return inLong("growth-" + things, title, entries);
+    }
+
+    private static Contest inLong(String name, String title, Entry... entries) {
+        return new Contest(name, title, 0, List.of(entries), List.of());
+    }
+}

@@ -1,0 +1,20 @@
+package io.sinkron.benchmarks.report;
+
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * How much time the report spends.
+ *
+ * @param windowMillis the length of a measured window
+ * @param warmUpMillis the longest warm-up of a JVM for one contest
+ * @param patienceMillis how long a contender may take to start, or overrun a window
+ * @param totalMillis the time that the warm-ups may fill
+ */
+@NullMarked
+record Effort(long windowMillis, long warmUpMillis, long patienceMillis, long totalMillis) {
+    static final Effort SHORT = new Effort(500, 24_000, 45_000, 550_000);
+    static final Effort LONG = new Effort(2_000, 60_000, 600_000, 86_400_000);
+
+    /** The number of windows of which a figure is the median. */
+    static final int ROUNDS = 5;
+}

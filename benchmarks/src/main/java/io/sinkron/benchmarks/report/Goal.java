@@ -1,0 +1,45 @@
+package io.sinkron.benchmarks.report;
+
+import io.sinkron.benchmarks.report.Mark.Figure;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * A mark between two entries of a contest. Each is taken at its best load up to the goal's, so that none is judged
+ * where it collapses.
+ *
+ * @param inFlight the most operations at a time
+ * @param limit in multiples of the other entry's figure
+ */
+@NullMarked
+record Goal(String what, Entry ours, Entry other, int inFlight, Kind kind, double limit) {
+    /** What is compared. A rate must be at least the limit, a time at most. */
+    enum Kind {
+        RATE,
+        MEDIAN_TIME,
+        /** Of a single caller. */
+        MEAN_TIME
+    }
+
+    Mark judge(Outcome outcome) {
+        Optional<Figure> figure = outcome.best(ours, inFlight).map(this::figure);
+        Optional<Figure> theirs = outcome.best(other, inFlight).map(this::figure);
+        if (figure.isEmpty() || theirs.isEmpty()) {
+            Entry absent = figure.isEmpty() ? ours : other;
+            return Mark.missing(what, absent.name() + ", " + outcome.failures().get(absent));
+        }
+        return kind == Kind.RATE
+                ? Mark.atLeast(limit, what, figure.get(), other.name(), theirs.get())
+                : Mark.atMost(limit, what, figure.get(), other.name(), theirs.get());
+    }
+
+    private Figure figure(Result result) {
+        double rate = result.perSecond().median();
+        int width = result.pace().inFlight();
+        return switch (kind) {
+            case RATE -> Figure.of(rate, width == inFlight ? "a second" : "a second at " + width);
+            case MEDIAN_TIME -> Figure.time(result.median(Window::p50));
+            case MEAN_TIME -> Figure.time(1e6 / rate);
+        };
+    }
+}

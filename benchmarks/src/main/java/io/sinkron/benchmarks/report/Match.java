@@ -1,0 +1,141 @@
+package io.sinkron.benchmarks.report;
+
+import io.sinkron.benchmarks.report.Entry.Jvm;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullMarked;
+
+/** Runs one contest. An entry that fails or hangs is left out, and the others go on. Not thread-safe. */
+@NullMarked
+final class Match {
+    private static final long TURN_MILLIS = 2_000;
+
+    /** A JVM gets these turns even if the contest's time is used up. */
+    private static final int MIN_TURNS = 2;
+
+    private final Contest contest;
+    private final Effort effort;
+    private final Map<Jvm, Worker> workers;
+    private final Map<Entry, String> failures = new ConcurrentHashMap<>();
+
+    /** @param workers those of all entries that have no obstacle */
+    Match(Contest contest, Effort effort, Map<Jvm, Worker> workers, Map<Entry, String> obstacles) {
+        this.contest = contest;
+        this.effort = effort;
+        this.workers = workers;
+        failures.putAll(obstacles);
+    }
+
+    /** @param endNanos when the contest should be over; the warm-up is cut short for it */
+    Outcome run(long endNanos) throws IOException {
+        // Most of a start is waiting for elections, so the JVMs start side by side.
+        entries().stream()
+                .map(entry -> CompletableFuture.runAsync(() -> start(entry), task -> new Thread(task).start()))
+                .toList()
+                .forEach(CompletableFuture::join);
+        List<Result> results = new ArrayList<>();
+        entries()
+                .forEach(entry ->
+                        entry.paces().forEach(pace -> results.add(new Result(entry, pace, new ArrayList<>()))));
+        long windowsMillis = effort.windowMillis() * Effort.ROUNDS * results.size();
+        Map<String, Long> warmUpSeconds = warmUp(endNanos - TimeUnit.MILLISECONDS.toNanos(windowsMillis));
+        Limits limits = Limits.measure();
+        // The entries take turns, so that whatever else the machine does meets all of them.
+        results.sort(Comparator.comparingInt(result -> result.pace().inFlight()));
+        for (int round = 0; round < Effort.ROUNDS; round++) {
+            for (Result result : results) {
+                window(result.entry(), result.pace(), effort.windowMillis()).ifPresent(result.windows()::add);
+            }
+        }
+        results.removeIf(result -> failures.containsKey(result.entry()));
+        return new Outcome(limits, results, warmUpSeconds, failures);
+    }
+
+    /** Returns the entries that haven't failed. */
+    private List<Entry> entries() {
+        return contest.entries().stream()
+                .filter(entry -> !failures.containsKey(entry))
+                .toList();
+    }
+
+    private Worker worker(Entry entry) {
+        return Optional.ofNullable(workers.get(entry.jvm())).orElseThrow();
+    }
+
+    private void start(Entry entry) {
+        try {
+            worker(entry).use(entry);
+        } catch (IOException e) {
+            fail(entry, e);
+        }
+    }
+
+    /**
+     * Gives the JVMs equal turns, each until its compilers are nearly idle. A fixed time would favour systems with
+     * little code: while the compilers work, they take up to half of the processors.
+     */
+    private Map<String, Long> warmUp(long endNanos) {
+        Map<Jvm, List<Entry>> cold = new LinkedHashMap<>();
+        entries()
+                .forEach(entry -> cold.computeIfAbsent(entry.jvm(), jvm -> new ArrayList<>())
+                        .add(entry));
+        Map<String, Long> seconds = new LinkedHashMap<>();
+        Map<Jvm, Integer> quietTurns = new HashMap<>();
+        for (int turn = 1; !cold.isEmpty() && turn * TURN_MILLIS <= effort.warmUpMillis(); turn++) {
+            long roundNanos = TimeUnit.MILLISECONDS.toNanos(TURN_MILLIS * cold.size());
+            if (turn > MIN_TURNS && System.nanoTime() + roundNanos / 2 - endNanos > 0) {
+                break;
+            }
+            cold.forEach((jvm, entries) -> {
+                quietTurns.put(jvm, isQuiet(entries) ? quietTurns.getOrDefault(jvm, 0) + 1 : 0);
+                seconds.merge(jvm.name(), TURN_MILLIS / 1_000, Long::sum);
+            });
+            cold.keySet().removeIf(jvm -> quietTurns.getOrDefault(jvm, 0) >= MIN_TURNS);
+        }
+        return seconds;
+    }
+
+    /** Runs one turn of a JVM. The compilers of servers can't be seen from here, so servers get all turns. */
+    private boolean isQuiet(List<Entry> entries) {
+        long millis = TURN_MILLIS / entries.size();
+        long compilingMillis = 0;
+        for (Entry entry : entries) {
+            compilingMillis += compilingMillis(entry, entry.widest(), millis * 3 / 4);
+            compilingMillis += compilingMillis(entry, 1, millis / 4);
+        }
+        return !Window.isBusy((double) compilingMillis, TURN_MILLIS)
+                && entries.stream().noneMatch(Entry::needsServers);
+    }
+
+    private long compilingMillis(Entry entry, int inFlight, long millis) {
+        return window(entry, Pace.closed(inFlight), millis)
+                .map(Window::compilingMillis)
+                .orElse(0L);
+    }
+
+    private Optional<Window> window(Entry entry, Pace pace, long millis) {
+        if (!failures.containsKey(entry)) {
+            try {
+                worker(entry).use(entry);
+                return Optional.of(worker(entry).run(pace, millis));
+            } catch (IOException e) {
+                fail(entry, e);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private void fail(Entry entry, IOException failure) {
+        failures.put(entry, String.valueOf(failure.getMessage()));
+        System.out.println(entry.name() + " failed: " + failure.getMessage());
+    }
+}
