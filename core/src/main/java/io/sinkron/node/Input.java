@@ -20,6 +20,7 @@ public sealed interface Input
                 Input.PublishLocks,
                 Input.Received,
                 Input.Reached,
+                Input.PeerClosed,
                 Input.Connected,
                 Input.Arrived,
                 Input.Disconnected,
@@ -66,6 +67,9 @@ public sealed interface Input
 
     /** A node, possibly this one, has answered at this transport address. */
     record Reached(NodeId node, String address) implements Input {}
+
+    /** All connections from this start of a peer have closed. The peer may be alive. */
+    record PeerClosed(NodeId node, long incarnation) implements Input {}
 
     /**
      * Time has passed. Harmless at any time; needed at the node's deadline.

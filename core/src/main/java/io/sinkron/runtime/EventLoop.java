@@ -294,6 +294,11 @@ public final class EventLoop extends Loop<Node> implements Driver {
         public void reached(NodeId node, String address) {
             mailbox.offer(Mailbox.step(new Input.Reached(node, address)));
         }
+
+        @Override
+        public void closed(NodeId node, long incarnation) {
+            mailbox.offer(Mailbox.step(new Input.PeerClosed(node, incarnation)));
+        }
     }
 
     /**

@@ -164,6 +164,16 @@ public interface Transport extends AutoCloseable {
          * @param address as {@link Transport#peers} takes it
          */
         default void reached(NodeId node, String address) {}
+
+        /**
+         * Tells that all connections from a peer have closed, as they do when its process ends. If the peer is the
+         * leader and a majority is told, they elect another one at once. Without this call, they wait for the election
+         * timeout. Call it after the last messages of those connections. It is safe if the peer is alive.
+         *
+         * @param node the peer
+         * @param incarnation which start of the peer
+         */
+        default void closed(NodeId node, long incarnation) {}
     }
 
     /**

@@ -6,6 +6,7 @@ import io.sinkron.cluster.MembershipChange;
 import io.sinkron.cluster.Setting;
 import io.sinkron.cluster.Settings;
 import io.sinkron.cluster.View;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cluster.ClusterCommand;
 import io.sinkron.machine.cluster.ClusterCommand.ActivateView;
 import io.sinkron.machine.cluster.ClusterCommand.ChangeSetting;
@@ -78,7 +79,7 @@ public final class ClusterWire {
     private ClusterWire() {}
 
     /** Writes the type and the message. */
-    public static void write(WireWriter out, ClusterMessage message) {
+    public static void write(WireWriter out, ClusterMessage message, int version) {
         if (message instanceof LeaseRequest m) {
             out.u8(LEASE_REQUEST).signed(m.sentAtNanos());
             writeMember(out, m.self());
@@ -89,6 +90,9 @@ public final class ClusterWire {
                     .varint(m.epoch())
                     .u8(m.status().ordinal())
                     .varint(m.latest());
+            if (version >= FeatureLevel.V2) {
+                out.bool(m.allowsEarlyElection());
+            }
         } else if (message instanceof ViewInstalled m) {
             out.u8(VIEW_INSTALLED).varint(m.epoch());
         } else if (message instanceof NotAMember m) {
@@ -118,7 +122,7 @@ public final class ClusterWire {
     }
 
     /** Reads the message of this type; the type byte has been read already. */
-    public static ClusterMessage read(int type, WireReader in) throws MalformedMessageException {
+    public static ClusterMessage read(int type, WireReader in, int version) throws MalformedMessageException {
         return switch (type) {
             case LEASE_REQUEST ->
                 new LeaseRequest(in.signed(), readMember(in), natural(in, "installed epoch"), in.bool(), in.bool());
@@ -130,7 +134,8 @@ public final class ClusterWire {
                         natural(in, "cluster time"),
                         natural(in, "epoch"),
                         STATUSES[choice(in, STATUSES.length)],
-                        natural(in, "latest incarnation"));
+                        natural(in, "latest incarnation"),
+                        version >= FeatureLevel.V2 && in.bool());
             case VIEW_INSTALLED -> new ViewInstalled(natural(in, "epoch"));
             case NOT_A_MEMBER -> new NotAMember(natural(in, "incarnation"));
             case CHANGE_MEMBERS -> readChange(in);

@@ -41,7 +41,7 @@ public final class MessageWire implements MessageCodec {
         check(version);
         WireWriter out = new WireWriter();
         if (message instanceof ClusterMessage cluster) {
-            ClusterWire.write(out, cluster);
+            ClusterWire.write(out, cluster, version);
         } else if (message instanceof LockMessage lock) {
             LockWire.write(out, lock);
         } else if (message instanceof QueueMessage queue) {
@@ -49,7 +49,7 @@ public final class MessageWire implements MessageCodec {
         } else if (message instanceof CacheMessage cache) {
             CacheWire.write(out, cache);
         } else {
-            RaftWire.write(out, message);
+            RaftWire.write(out, message, version);
         }
         return out.toByteArray();
     }
@@ -61,9 +61,9 @@ public final class MessageWire implements MessageCodec {
         int type = in.u8();
         Message message;
         if (type < FIRST_CLUSTER) {
-            message = RaftWire.read(type, in);
+            message = RaftWire.read(type, in, version);
         } else if (type < FIRST_LOCK) {
-            message = ClusterWire.read(type, in);
+            message = ClusterWire.read(type, in, version);
         } else if (type < FIRST_QUEUE) {
             message = LockWire.read(type, in);
         } else if (type < FIRST_CACHE) {

@@ -1,6 +1,7 @@
 package io.sinkron.wire;
 
 import io.sinkron.Bytes;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.raft.ConfigurationFormat;
 import io.sinkron.machine.raft.RaftEffects;
 import io.sinkron.machine.raft.RaftMessage;
@@ -60,6 +61,9 @@ public final class RaftWire {
     /** Far beyond any real index or term, and low enough that sums can't overflow. */
     private static final long MAX_NUMBER = Long.MAX_VALUE / 2;
 
+    /** Above the longest election timeout, which is an hour. */
+    private static final long MAX_PROMISE_NANOS = 2 * 3_600_000_000_000L;
+
     /** The most bytes of an entry besides its payload: term, stamp, kind and length. */
     private static final int ENTRY_MAX_HEAD_BYTES = 10 + 10 + 1 + 5;
 
@@ -70,7 +74,7 @@ public final class RaftWire {
      *
      * @throws IllegalArgumentException if it's neither a {@link RaftMessage} nor {@link Proposals}
      */
-    public static void write(WireWriter out, Message message) {
+    public static void write(WireWriter out, Message message, int version) {
         if (message instanceof Proposals proposals) {
             out.u8(PROPOSALS).varint(ONLY_GROUP).count(proposals.commands().size());
             proposals.commands().forEach(out::bytes);
@@ -100,11 +104,11 @@ public final class RaftWire {
                     .signed(m.identity())
                     .text(m.failure());
         } else {
-            writeVoting(out, message);
+            writeVoting(out, message, version);
         }
     }
 
-    private static void writeVoting(WireWriter out, Message message) {
+    private static void writeVoting(WireWriter out, Message message, int version) {
         if (message instanceof PreVoteRequest m) {
             begin(out, PRE_VOTE_REQUEST, m)
                     .varint(m.lastIndex())
@@ -123,6 +127,9 @@ public final class RaftWire {
             out.u8(m.campaign().ordinal()).signed(m.receiver());
         } else if (message instanceof VoteResponse m) {
             begin(out, VOTE_RESPONSE, m).bool(m.granted()).signed(m.identity()).varint(m.clusterMillis());
+            if (version >= FeatureLevel.V2) {
+                out.varint(m.promiseLeftNanos());
+            }
         } else if (message instanceof TimeoutNow m) {
             begin(out, TIMEOUT_NOW, m);
         } else if (message instanceof ReadRequest m) {
@@ -169,7 +176,7 @@ public final class RaftWire {
      *
      * @throws MalformedMessageException if there is none, or its type isn't one of Raft's
      */
-    public static Message read(int type, WireReader in) throws MalformedMessageException {
+    public static Message read(int type, WireReader in, int version) throws MalformedMessageException {
         in.varint("group", ONLY_GROUP, ONLY_GROUP);
         if (type == PROPOSALS) {
             int count = in.count(1);
@@ -195,7 +202,13 @@ public final class RaftWire {
                         number("wallMillis", in));
             case VOTE_REQUEST ->
                 new VoteRequest(term, number("index", in), number("term", in), campaign(in), in.signed());
-            case VOTE_RESPONSE -> new VoteResponse(term, in.bool(), in.signed(), number("clusterMillis", in));
+            case VOTE_RESPONSE ->
+                new VoteResponse(
+                        term,
+                        in.bool(),
+                        in.signed(),
+                        number("clusterMillis", in),
+                        version >= FeatureLevel.V2 ? in.varint("promise", 0, MAX_PROMISE_NANOS) : 0);
             case APPEND_ENTRIES -> readAppend(term, in);
             case APPEND_ACCEPTED ->
                 new AppendAccepted(term, in.signed(), number("index", in), number("index", in), in.signed());

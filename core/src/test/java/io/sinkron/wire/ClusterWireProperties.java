@@ -264,7 +264,7 @@ class ClusterWireProperties {
 
     private static byte[] encode(ClusterMessage message) {
         WireWriter out = new WireWriter();
-        ClusterWire.write(out, message);
+        ClusterWire.write(out, message, MessageWire.VERSIONS.max());
         return out.toByteArray();
     }
 
@@ -283,7 +283,7 @@ class ClusterWireProperties {
 
     private static ClusterMessage decodeMessage(byte[] bytes) throws MalformedMessageException {
         WireReader in = new WireReader(Bytes.wrap(bytes));
-        ClusterMessage message = ClusterWire.read(in.u8(), in);
+        ClusterMessage message = ClusterWire.read(in.u8(), in, MessageWire.VERSIONS.max());
         in.end();
         return message;
     }

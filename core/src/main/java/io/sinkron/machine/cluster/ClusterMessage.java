@@ -55,6 +55,8 @@ public sealed interface ClusterMessage extends Message {
      * @param status the node's status in the group
      * @param latest the latest start of the node that the leader knows; above the request's if that has too low a
      *     number
+     * @param allowsEarlyElection whether this start of the leader answers no reads by lease, so that voters may replace
+     *     it when its connections close; from message version 2 on
      */
     record LeaseGrant(
             long incarnation,
@@ -63,11 +65,30 @@ public sealed interface ClusterMessage extends Message {
             long clusterTimeMillis,
             long epoch,
             MemberStatus status,
-            long latest)
+            long latest,
+            boolean allowsEarlyElection)
             implements ClusterMessage {
         /** Rejects a missing part. */
         public LeaseGrant {
             Objects.requireNonNull(status, "status");
+        }
+
+        /** Creates an answer that allows no early election. */
+        public LeaseGrant(
+                long incarnation,
+                long sentAtNanos,
+                long durationNanos,
+                long clusterTimeMillis,
+                long epoch,
+                MemberStatus status,
+                long latest) {
+            this(incarnation, sentAtNanos, durationNanos, clusterTimeMillis, epoch, status, latest, false);
+        }
+
+        /** Returns this answer with the leader's word on early elections. */
+        public LeaseGrant allowingEarlyElection(boolean allows) {
+            return new LeaseGrant(
+                    incarnation, sentAtNanos, durationNanos, clusterTimeMillis, epoch, status, latest, allows);
         }
     }
 

@@ -29,7 +29,7 @@ import java.util.TreeSet;
  *   side.
  * <li>A member is excluded, or replaced by a later start of itself, only under three conditions. It was silent long
  *   enough, its later start was heard, or it doesn't install the view. Every lease that it may hold from this leader is
- *   over. This leader has led for one lengthened lease, so that leases of earlier leaders are over as well.
+ *   over. One lengthened lease has passed since an earlier leader could grant one.
  * <li>From the moment in which an exclusion is proposed until the epoch changes, the excluded nodes get no lease,
  *   because the command may still be applied at any time.
  * <li>Only a node that has installed the current view, and so has caught up with the log, joins the next one.
@@ -69,6 +69,7 @@ public final class ViewKeeper {
     private boolean active;
     private long requiredEpoch;
     private long startedAtNanos;
+    private long earlierGrantsEndNanos;
     private long preparedAtNanos;
     private Optional<ClusterCommand> proposed = Optional.empty();
     private long proposedAtNanos;
@@ -108,7 +109,7 @@ public final class ViewKeeper {
      * those of earlier leaders.
      */
     private long shorterOnlyAtNanos() {
-        return later(startedAtNanos, shortenedAtNanos) + options.lengthened(longestNanos);
+        return later(earlierGrantsEndNanos, shortenedAtNanos) + options.lengthened(longestNanos);
     }
 
     /**
@@ -165,11 +166,13 @@ public final class ViewKeeper {
      * every member counts as just heard.
      *
      * @param table the replicated view
+     * @param earlierGrantsEnd from when on no earlier leader grants leases; not before {@code now}
      */
-    public void leaderStarted(ViewTable.Snapshot table, long now) {
+    public void leaderStarted(ViewTable.Snapshot table, long earlierGrantsEnd, long now) {
         leaderStopped();
         leading = true;
         startedAtNanos = now;
+        earlierGrantsEndNanos = earlierGrantsEnd;
         tellShortenedAtNanos = shorterOnlyAtNanos();
         preparedAtNanos = now;
         // This leader doesn't know which view precedes an unfinished one, so it requires that the unfinished one is
@@ -470,7 +473,7 @@ public final class ViewKeeper {
 
     /** Returns when every lease of this node is over, including those of earlier leaders. */
     private long expiryNanos(Peer peer) {
-        return later(startedAtNanos + options.lengthened(longestNanos), peer.leaseEndNanos());
+        return later(earlierGrantsEndNanos + options.lengthened(longestNanos), peer.leaseEndNanos());
     }
 
     private boolean isStalled(Peer peer, long now) {

@@ -37,9 +37,17 @@ import java.util.random.RandomGenerator;
  * role. A restarted node can't know whether it made a promise, so it behaves as if it had just made one. Only two nodes
  * may ask earlier: that leader, and the successor that it has named, because it no longer leads by then.
  *
+ * <p><b>Early elections.</b> A voter whose leader has closed its connections withdraws its promise and campaigns at
+ * once. That leader may be alive and still count on the promise. So each vote says how long the voter's latest promise
+ * would have lasted, and the winner waits for the longest ({@link Raft#earlierQuorumEndNanos}). The majority that gave
+ * an earlier leader its quorum shares a voter with the winner's, and a voter's latest promise ends last.
+ *
  * <p>Single-threaded.
  */
 final class Election {
+    /** The voters begin an early election one after the other, apart by this fraction of the election timeout. */
+    private static final int TURNS_PER_TIMEOUT = 25;
+
     /** The bits of a round number for one start of the node: enough for more than a century of elections. */
     private static final int ROUND_BITS = 20;
 
@@ -57,6 +65,9 @@ final class Election {
     private long promisedAt;
     private long promisedTerm;
     private Optional<NodeId> promisedTo = Optional.empty();
+    private boolean isWithdrawn;
+    private long earlyDeadline;
+    private long promisesEnd;
     private Ballot ballot = new Ballot();
     private Founding founding;
     private long rounds;
@@ -91,12 +102,17 @@ final class Election {
     }
 
     long deadline() {
-        return deadline;
+        return isEarly() && earlyDeadline - deadline < 0 ? earlyDeadline : deadline;
+    }
+
+    /** Whether this node campaigns early: it has withdrawn a promise that would still last, and no term has begun since. */
+    private boolean isEarly() {
+        return isWithdrawn && state.term() == promisedTerm && earlyDeadline - promisedAt < state.promiseNanos();
     }
 
     /** Whether no leader was heard for the election timeout, judged by the messages processed up to that time. */
     boolean isDue(long heardUntil) {
-        return heardUntil - deadline >= 0;
+        return heardUntil - deadline() >= 0;
     }
 
     void resetTimer() {
@@ -110,14 +126,41 @@ final class Election {
         promisedAt = state.now();
         promisedTerm = state.term();
         promisedTo = Optional.of(leader);
+        isWithdrawn = false;
         resetTimer();
+    }
+
+    /** Withdraws the promise if it was made to this node, and lets this node campaign in its turn. */
+    void withdrawFrom(NodeId leader) {
+        if (!isWithdrawn && promisedTo.equals(Optional.of(leader))) {
+            isWithdrawn = true;
+            long before = state.configuration().votingNodes().stream()
+                    .filter(voter -> !voter.equals(leader) && voter.compareTo(state.self()) < 0)
+                    .count();
+            // Even the first one waits a little, so that the others have seen their connections close.
+            earlyDeadline = state.now() + before * turnNanos() + turnNanos() / 4;
+        }
+    }
+
+    private long turnNanos() {
+        return state.options().electionTimeoutMinNanos() / TURNS_PER_TIMEOUT;
+    }
+
+    /** Returns how long a leader that this node has heard may still count on its promise, withdrawn or not. */
+    private long promiseLeftNanos() {
+        return promisedTo.isEmpty() ? 0 : Math.max(0, promisedAt + state.promiseNanos() - state.now());
     }
 
     /**
      * Begins an election with the round of pre-votes. If no other vote is needed, the election itself follows at once.
      */
     void begin() {
-        resetTimer();
+        // An early round fails if it overtakes a voter's signal. It is repeated, and doesn't postpone the regular one.
+        if (!isEarly() || state.now() - deadline >= 0) {
+            resetTimer();
+        }
+        earlyDeadline = state.now()
+                + turnNanos() * Math.max(1, state.configuration().votingNodes().size() - 1);
         if (!mayCampaign()) {
             return;
         }
@@ -155,6 +198,10 @@ final class Election {
                 && mayVote()
                 && !isPromisedAgainst(from)
                 && isUpToDate(request.lastTerm(), request.lastIndex());
+        if (granted && isEarly() && state.role() == Role.PRE_CANDIDATE && from.compareTo(state.self()) < 0) {
+            // Two early rounds have crossed. If both won, the vote would be split.
+            state.becomeFollower(state.term(), Optional.empty());
+        }
         state.send(
                 from,
                 new PreVoteResponse(
@@ -203,6 +250,7 @@ final class Election {
             return true; // a leader steps down by itself once it has lost its majority
         }
         return hasPromised
+                && !isWithdrawn
                 && state.now() - promisedAt < state.promiseNanos()
                 && !promisedTo.equals(Optional.of(candidate));
     }
@@ -248,8 +296,10 @@ final class Election {
             // planted: raft-20b
             resetTimer();
         }
+        long identity = state.server().identity();
+        long left = granted && request.campaign() != Campaign.TRANSFER ? promiseLeftNanos() : 0;
         // planted: raft-01
-        state.send(from, new VoteResponse(state.term(), granted, state.server().identity(), state.clusterMillis()));
+        state.send(from, new VoteResponse(state.term(), granted, identity, state.clusterMillis(), left));
     }
 
     /** Counts a vote of the current term. Returns true if it has elected this node. */
@@ -259,7 +309,13 @@ final class Election {
         }
         ballot.record(new Server(from, response.identity()), response.granted());
         votersMillis = Math.max(votersMillis, response.clusterMillis());
+        promisesEnd = state.now() + Math.max(promisesEnd - state.now(), response.promiseLeftNanos());
         return isElected();
+    }
+
+    /** Returns when the promises end that the voters of this node's last campaign had made to earlier leaders. */
+    long promisesEnd() {
+        return promisesEnd;
     }
 
     /** Returns the latest cluster time that a voter has reported in this node's last campaign; 0 if none has. */
@@ -308,6 +364,7 @@ final class Election {
         state.becomeCandidate(term);
         ballot = new Ballot();
         votersMillis = 0;
+        promisesEnd = state.now() + (campaign == Campaign.TRANSFER ? 0 : promiseLeftNanos());
         resetTimer();
         RaftLog log = state.log();
         for (NodeId voter : state.configuration().votingNodes()) {

@@ -35,13 +35,15 @@ final class Leadership {
     private final Replication replication;
     private final Reconfiguration reconfiguration;
     private final LeaderReads reads;
+    private final long earlierQuorumEnd;
     private Optional<NodeId> successor = Optional.empty();
     private long transferDeadline;
     private long slowSince;
     private boolean isOver;
 
-    Leadership(RaftState state, long lastRound, List<ReadDone> done) {
+    Leadership(RaftState state, long lastRound, long earlierQuorumEnd, List<ReadDone> done) {
         this.state = state;
+        this.earlierQuorumEnd = earlierQuorumEnd;
         this.replication = new Replication(state, lastRound);
         this.reconfiguration = new Reconfiguration(state, replication);
         this.reads = new LeaderReads(state, replication, done);
@@ -60,6 +62,14 @@ final class Leadership {
 
     boolean hasQuorum(long now) {
         return replication.isPromisedAt(now);
+    }
+
+    /**
+     * Whether an earlier leader may still have a quorum. Until that is over, this leader names no successor and changes
+     * no timeouts: a successor is told of no promises, and with shorter timeouts the voters would report too little.
+     */
+    private boolean overlaps() {
+        return state.now() - earlierQuorumEnd < 0;
     }
 
     long lastRound() {
@@ -173,7 +183,7 @@ final class Leadership {
 
     /** Sets the election timeouts that the group should have. */
     void wantTimeouts(long minMillis, long maxMillis) {
-        if (reconfiguration.wantTimeouts(minMillis, maxMillis)) {
+        if (!overlaps() && reconfiguration.wantTimeouts(minMillis, maxMillis)) {
             replication.requestFill();
         }
     }
@@ -184,6 +194,9 @@ final class Leadership {
             return isSame
                     ? new TransferStarted.Started(successor.get())
                     : new TransferStarted.Refused("leadership is being transferred to " + successor.get());
+        }
+        if (overlaps()) {
+            return new TransferStarted.Refused("the leader has just been elected");
         }
         List<NodeId> able = reconfiguration.successors();
         Optional<NodeId> target = wanted.isPresent()
@@ -215,7 +228,7 @@ final class Leadership {
     /** A leader that is no longer a voter leads only until its removal is committed and the others know it. */
     private void leaveIfRemoved() {
         boolean isCommitted = state.configurationIndex() <= state.commitIndex();
-        if (isCommitted && !state.isVoter() && !isOver) {
+        if (isCommitted && !state.isVoter() && !isOver && !overlaps()) {
             reconfiguration.successors().stream()
                     .findFirst()
                     .ifPresent(next -> state.send(next, new TimeoutNow(state.term())));

@@ -188,6 +188,16 @@ public final class Raft {
     }
 
     /**
+     * Notes that a node's connections have closed. If it is the leader, this node withdraws its promise and campaigns
+     * early. The node may be alive: it stays the leader unless a majority withdraws. Never call this for a node that
+     * answers reads by lease, because the next leader commits at once.
+     */
+    public void connectionsClosed(NodeId node, long now) {
+        state.advance(now);
+        election.withdrawFrom(node);
+    }
+
+    /**
      * Lets time pass, after all messages that had arrived by now were received. Harmless at any time; needed at
      * {@link #deadline}.
      */
@@ -495,11 +505,20 @@ public final class Raft {
     }
 
     /**
-     * Whether this node leads and no other node can lead: a majority, itself included, has answered messages that were
-     * sent at most the shortest election timeout ago, less the clock drift ({@link RaftOptions#quorumWindowNanos}).
+     * Whether this node leads and a majority, itself included, has answered messages that were sent at most the shortest
+     * election timeout ago, less the clock drift ({@link RaftOptions#quorumWindowNanos}). Then no later leader exists,
+     * or its {@link #earlierQuorumEndNanos} is still to come.
      */
     public boolean hasQuorum(long now) {
         return leadership.isPresent() && leadership.get().hasQuorum(now);
+    }
+
+    /**
+     * Returns the time from which no leader of an earlier term {@linkplain #hasQuorum has a quorum}. Only for a leader.
+     * It is in the past, unless the election was early.
+     */
+    public long earlierQuorumEndNanos() {
+        return election.promisesEnd();
     }
 
     /** Returns the stamp of the last entry of the log, or of the snapshot before it; 0 if there is neither. */
@@ -637,6 +656,6 @@ public final class Raft {
         } else {
             state.appendOwn(LogEntry.Kind.NOOP, Bytes.EMPTY, Long.MIN_VALUE);
         }
-        leadership = Optional.of(new Leadership(state, lastRound, readsDone));
+        leadership = Optional.of(new Leadership(state, lastRound, election.promisesEnd(), readsDone));
     }
 }

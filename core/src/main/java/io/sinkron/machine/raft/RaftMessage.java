@@ -95,8 +95,16 @@ public sealed interface RaftMessage extends Message {
      * @param identity the answering node's identity; the vote belongs to this server, not to another disk of the same
      *     node
      * @param clusterMillis the cluster time as the answering node knows it, 0 if it has heard none since its start
+     * @param promiseLeftNanos how long an earlier leader may still count on the answering node's promise; from message
+     *     version 2 on
      */
-    record VoteResponse(long term, boolean granted, long identity, long clusterMillis) implements RaftMessage {}
+    record VoteResponse(long term, boolean granted, long identity, long clusterMillis, long promiseLeftNanos)
+            implements RaftMessage {
+        /** Creates the answer of a node whose promises are over. */
+        public VoteResponse(long term, boolean granted, long identity, long clusterMillis) {
+            this(term, granted, identity, clusterMillis, 0);
+        }
+    }
 
     /**
      * Carries entries to append, or none: then it is a heartbeat, a probe, or an update of the commit index.

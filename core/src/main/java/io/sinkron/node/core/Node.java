@@ -10,6 +10,7 @@ import io.sinkron.cluster.NodeStatus.MemberState;
 import io.sinkron.cluster.Role;
 import io.sinkron.common.Command;
 import io.sinkron.common.Command.CommandBody;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.common.InvariantViolation;
 import io.sinkron.machine.cache.Lender;
 import io.sinkron.machine.cache.LineTable;
@@ -215,6 +216,8 @@ public final class Node implements Machine {
                 lease,
                 duties,
                 new KeepAlives(random.nextLong() >>> NUMBER_SHIFT),
+                reads,
+                options.raft().leaseReads(),
                 clock,
                 outputs);
         Stores stores = new Stores(options, incarnation, proposer, reads, applier, clock, memoryServers, outputs);
@@ -292,6 +295,8 @@ public final class Node implements Machine {
             gauge.diskHolds(disk.bytes());
         } else if (input instanceof Input.Reached peer) {
             group.reached(peer.node(), peer.address());
+        } else if (input instanceof Input.PeerClosed peer) {
+            peerClosed(peer.node(), peer.incarnation());
         } else if (input instanceof Input.StoreReached store) {
             leaderLink.storeReached(store.place());
         } else if (input instanceof Input.StoreTroubles stores) {
@@ -318,6 +323,18 @@ public final class Node implements Machine {
             return;
         }
         dispatch(from, fromIncarnation, message);
+    }
+
+    /**
+     * Allows an early election from feature level 2 on, because a leader of level 1 doesn't wait for withdrawn promises.
+     */
+    private void peerClosed(NodeId peer, long peerIncarnation) {
+        boolean isLatestStart = incarnations.getOrDefault(peer, peerIncarnation) == peerIncarnation;
+        if (isLatestStart
+                && state().level() >= FeatureLevel.V2
+                && leaderLink.allowsEarlyElection(peer, peerIncarnation)) {
+            raft.connectionsClosed(peer, now);
+        }
     }
 
     private void dispatch(NodeId from, long fromIncarnation, Message message) {
@@ -347,13 +364,13 @@ public final class Node implements Machine {
                 return;
             }
             boolean isInView = state().view().current().has(from, fromIncarnation);
-            if (leaderLink.receive(from, clusterMessage, isInView, leader.isPresent(), isSure(), now)) {
+            if (leaderLink.receive(
+                    from, fromIncarnation, clusterMessage, isInView, leader.isPresent(), isSure(), now)) {
                 services.lapsed(now);
             }
             services.heard(now);
         } else if (message instanceof LockMessage lockMessage) {
-            boolean isBehind = applier.isBehind() || raft.appliedIndex() < raft.commitIndex();
-            leaderLink.receive(from, lockMessage, isSure(), isBehind, now);
+            leaderLink.receive(from, lockMessage, isSure(), now);
         } else {
             services.receive(from, message, now);
         }
@@ -458,7 +475,7 @@ public final class Node implements Machine {
         ends.due(now);
         reads.resend(now);
         proposer.resend(now);
-        duties.observe(isReadyLeader(), state(), now);
+        duties.observe(isReadyLeader(), raft.earlierQuorumEndNanos(), state(), now);
         duties.due(raft.term(), state(), isSure(), clock.estimate(now), heardUntil)
                 .forEach(command -> perform(command, now));
         deadKeys.observe(isReadyLeader() && isSure(), now);
@@ -623,7 +640,7 @@ public final class Node implements Machine {
     /** Takes over what Raft has decided in this turn: the leader, and whether this node acts as it. */
     private boolean observeRaft() {
         boolean wasOnDuty = duties.isOnDuty();
-        duties.observe(isReadyLeader(), state(), now);
+        duties.observe(isReadyLeader(), raft.earlierQuorumEndNanos(), state(), now);
         boolean isNewLeader = !raft.leader().equals(leader);
         boolean hasWon = raft.role() == Role.LEADER && role != Role.LEADER;
         boolean isChanged = isNewLeader || raft.role() != role || raft.term() != term;

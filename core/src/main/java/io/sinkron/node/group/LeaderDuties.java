@@ -56,16 +56,22 @@ public final class LeaderDuties {
         return isOnDuty;
     }
 
-    /** Begins or ends the leader's tasks. */
-    public void observe(boolean isReadyLeader, ReplicatedState state, long now) {
+    /**
+     * Begins or ends the leader's tasks.
+     *
+     * @param earlierQuorumEnd until when an earlier leader may grant leases and extend sessions; both count from then
+     */
+    public void observe(boolean isReadyLeader, long earlierQuorumEnd, ReplicatedState state, long now) {
         levels.observe(state.view().active(), now);
         if (isReadyLeader == isOnDuty) {
             return;
         }
         isOnDuty = isReadyLeader;
         if (isReadyLeader) {
-            views.leaderStarted(state.view().snapshot(), now);
-            sessions.leaderStarted(state.locks().sessions(), now);
+            // planted: early-01
+            long alone = earlierQuorumEnd - now > 0 ? earlierQuorumEnd : now;
+            views.leaderStarted(state.view().snapshot(), alone, now);
+            sessions.leaderStarted(state.locks().sessions(), alone);
             nextPassNanos = now;
             nextForgetNanos = now;
         } else {

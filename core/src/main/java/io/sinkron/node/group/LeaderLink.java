@@ -6,12 +6,18 @@ import io.sinkron.cluster.Setting;
 import io.sinkron.common.InvariantViolation;
 import io.sinkron.machine.cluster.ClusterMessage;
 import io.sinkron.machine.cluster.LeaseHolder;
+import io.sinkron.machine.lock.LockAnswer;
+import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.lock.LockMessage;
+import io.sinkron.node.Asker;
 import io.sinkron.node.Call;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.node.Outputs;
 import io.sinkron.node.log.ClusterClock;
+import io.sinkron.node.log.Reads;
 import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -20,25 +26,37 @@ import java.util.Set;
  * its lease and extends the sessions of its clients; as the leader, it answers others. Pure.
  */
 public final class LeaderLink {
+    /** How long the read for a keepalive may take; the keepalive is repeated meanwhile. */
+    private static final long READ_NANOS = 1_000_000_000;
+
     private Member self;
     private final LeaseHolder lease;
     private final LeaderDuties duties;
     private final KeepAlives keepAlives;
+    private final Reads reads;
+    private final boolean readsByLease;
     private final ClusterClock clock;
     private final Outputs outputs;
     private final Set<Setting> reached = EnumSet.noneOf(Setting.class);
+
+    /** The latest start of each node that has allowed early elections as the leader. Never iterated. */
+    private final Map<NodeId, Long> allowingEarlyElection = new HashMap<>();
 
     public LeaderLink(
             Member self,
             LeaseHolder lease,
             LeaderDuties duties,
             KeepAlives keepAlives,
+            Reads reads,
+            boolean readsByLease,
             ClusterClock clock,
             Outputs outputs) {
         this.self = self;
         this.lease = lease;
         this.duties = duties;
         this.keepAlives = keepAlives;
+        this.reads = reads;
+        this.readsByLease = readsByLease;
         this.clock = clock;
         this.outputs = outputs;
     }
@@ -58,11 +76,20 @@ public final class LeaderLink {
      * @return whether a lease begins after a gap, so that everything held before is void
      */
     public boolean receive(
-            NodeId from, ClusterMessage message, boolean isInView, boolean hasLeader, boolean isSure, long now) {
+            NodeId from,
+            long fromIncarnation,
+            ClusterMessage message,
+            boolean isInView,
+            boolean hasLeader,
+            boolean isSure,
+            long now) {
         if (message instanceof ClusterMessage.LeaseRequest request) {
             duties.leaseRequested(from, request, isSure, clock.estimate(now), now)
-                    .ifPresent(grant -> outputs.send(from, grant));
+                    .ifPresent(grant -> outputs.send(from, grant.allowingEarlyElection(!readsByLease)));
         } else if (message instanceof ClusterMessage.LeaseGrant grant) {
+            if (grant.allowsEarlyElection()) {
+                allowingEarlyElection.put(from, fromIncarnation);
+            }
             clock.heard(grant.clusterTimeMillis(), now);
             if (grant.latest() > self.incarnation() && grant.incarnation() == self.incarnation()) {
                 outputs.add(new NodeEffect.Outnumbered(grant.latest()));
@@ -82,6 +109,11 @@ public final class LeaderLink {
             throw new InvariantViolation("no rule for " + message.getClass().getName());
         }
         return false;
+    }
+
+    /** Whether this start of a node has said that it may be replaced as the leader when its connections close. */
+    public boolean allowsEarlyElection(NodeId node, long incarnation) {
+        return Long.valueOf(incarnation).equals(allowingEarlyElection.get(node));
     }
 
     /** Notes that the external store which this setting needs has answered. */
@@ -119,20 +151,16 @@ public final class LeaderLink {
         lease.askSoon(now);
     }
 
-    /**
-     * Takes a message about sessions.
-     *
-     * @param isBehind whether this node has committed entries that it hasn't applied; a session that it doesn't know
-     *     may be in them
-     */
-    public void receive(NodeId from, LockMessage message, boolean isSure, boolean isBehind, long now) {
+    /** Takes a message about sessions. */
+    public void receive(NodeId from, LockMessage message, boolean isSure, long now) {
         if (message instanceof LockMessage.KeepAlive question) {
             long ttlMillis = duties.keepAlive(question.session(), isSure, now);
-            outputs.send(
-                    from,
-                    ttlMillis < 0 || ttlMillis == 0 && isBehind
-                            ? new LockMessage.KeepAliveRefused(question.request())
-                            : new LockMessage.KeepAliveAnswer(question.request(), question.session(), ttlMillis));
+            // planted: early-02
+            if (ttlMillis == 0 && !question.session().isEmpty()) {
+                confirmEnd(from, question, now);
+            } else {
+                answer(from, question, ttlMillis);
+            }
         } else if (message instanceof LockMessage.KeepAliveAnswer answer) {
             keepAlives
                     .answered(answer.request(), answer.ttlMillis())
@@ -140,6 +168,25 @@ public final class LeaderLink {
         } else if (!(message instanceof LockMessage.KeepAliveRefused)) { // a refused keepalive is sent again
             throw new InvariantViolation("no rule for " + message.getClass().getName());
         }
+    }
+
+    /**
+     * Tells that a session has ended only after a linearizable read. The session may be in entries that this node hasn't
+     * applied, or a leader that was elected early may have opened or extended it. Without room for the read, the
+     * keepalive gets no answer and is repeated.
+     */
+    private void confirmEnd(NodeId from, LockMessage.KeepAlive question, long now) {
+        Asker asker = (found, at) -> answer(from, question, found instanceof LockAnswer.SessionExpired ? 0 : -1);
+        reads.submit(new LockCommand.ReadSessions(question.session()), asker, now + READ_NANOS, now);
+    }
+
+    /** @param ttlMillis negative to refuse */
+    private void answer(NodeId to, LockMessage.KeepAlive question, long ttlMillis) {
+        outputs.send(
+                to,
+                ttlMillis < 0
+                        ? new LockMessage.KeepAliveRefused(question.request())
+                        : new LockMessage.KeepAliveAnswer(question.request(), question.session(), ttlMillis));
     }
 
     /** Sends the requests that are due. */

@@ -56,7 +56,7 @@ final class LeaseWorld {
             processes.add(new Process(id, ids));
         }
         group.addAll(ids);
-        processes.get(0).keeper.leaderStarted(table.snapshot(), processes.get(0).clock);
+        processes.get(0).keeper.leaderStarted(table.snapshot(), processes.get(0).clock, processes.get(0).clock);
     }
 
     /** Runs for this many milliseconds and checks the rules after each. */
@@ -108,7 +108,7 @@ final class LeaseWorld {
         Process process = processes.get(next);
         process.deposedAt = Long.MAX_VALUE;
         process.keeper.groupChanged(group, process.clock);
-        process.keeper.leaderStarted(table.snapshot(), process.clock);
+        process.keeper.leaderStarted(table.snapshot(), process.clock, process.clock);
     }
 
     private void check() {

@@ -31,7 +31,7 @@ class LeaderDutiesTest {
             new FeatureLevelKeeper(1, 1));
 
     private void begin() {
-        duties.observe(true, new ReplicatedState(), START);
+        duties.observe(true, START, new ReplicatedState(), START);
         duties.sessionOpened("s", TTL_MILLIS, START);
     }
 

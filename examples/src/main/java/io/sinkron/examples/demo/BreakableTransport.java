@@ -68,6 +68,11 @@ final class BreakableTransport implements Transport {
             public void reached(NodeId node, String address) {
                 receiver.reached(node, address);
             }
+
+            @Override
+            public void closed(NodeId node, long incarnation) {
+                pass(() -> receiver.closed(node, incarnation));
+            }
         };
         transport.start(
                 new Context(context.cluster(), context.self(), context.incarnation(), context.codec(), breakable));

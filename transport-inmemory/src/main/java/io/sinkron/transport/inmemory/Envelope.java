@@ -15,8 +15,8 @@ import io.sinkron.spi.VersionRange;
  * @param from the sender
  * @param incarnation which start of the sender
  * @param lane which stream it travels in
- * @param message what it said; null if {@code encoded} is set
- * @param encoded what it said, in bytes; null if {@code message} is set
+ * @param message what it said; null if {@code encoded} is set, or this {@link #isLast}
+ * @param encoded what it said, in bytes; null if {@code message} is set, or this {@link #isLast}
  */
 record Envelope(
         String cluster,
@@ -27,4 +27,9 @@ record Envelope(
         long incarnation,
         Lane lane,
         Message message,
-        byte[] encoded) {}
+        byte[] encoded) {
+    /** Whether this is no message, but the sign that the sender has closed its transport. */
+    boolean isLast() {
+        return message == null && encoded == null;
+    }
+}

@@ -190,6 +190,15 @@ public final class InMemoryNetwork {
         listening.remove(node, transport);
     }
 
+    /** Tells all nodes that a node has closed its transport. A cut hides that, too. */
+    void closed(Envelope last) {
+        listening.forEach((to, receiver) -> {
+            if (!cut.contains(new Link(last.from(), to))) {
+                receiver.arrive(last);
+            }
+        });
+    }
+
     /** Makes a node's side of the connections between clients and members, until {@link #disconnect}. */
     Connections connections(NodeId node, Connection.Context context) {
         Connections connections = new Connections(

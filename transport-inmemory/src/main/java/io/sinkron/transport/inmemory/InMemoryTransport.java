@@ -137,8 +137,11 @@ public final class InMemoryTransport implements Transport {
     public void close() {
         Thread running;
         synchronized (this) {
-            closed = true;
             network.stopListening(self, this);
+            if (!closed && context != null) {
+                network.closed(last());
+            }
+            closed = true;
             running = deliverer;
         }
         if (running != null && running != Thread.currentThread()) {
@@ -193,6 +196,14 @@ public final class InMemoryTransport implements Transport {
                 encode ? mine.codec().encode(message, version) : null);
     }
 
+    /** Returns the sign that this transport has closed. In the slowest lane, it overtakes no message. */
+    private Envelope last() {
+        Context mine = context;
+        VersionRange versions = mine.codec().versions();
+        return new Envelope(
+                mine.cluster(), clusterId, versions, versions.min(), self, mine.incarnation(), Lane.BULK, null, null);
+    }
+
     @Override
     public void belongsTo(long id) {
         clusterId = id;
@@ -222,9 +233,14 @@ public final class InMemoryTransport implements Transport {
 
     private void open(Envelope envelope) {
         Context mine = context;
-        if (!envelope.cluster().equals(mine.cluster())
-                || isForeign(envelope)
-                || !mine.codec().versions().has(envelope.version())) {
+        boolean isOfCluster = envelope.cluster().equals(mine.cluster()) && !isForeign(envelope);
+        if (envelope.isLast()) {
+            if (isOfCluster) {
+                mine.receiver().closed(envelope.from(), envelope.incarnation());
+            }
+            return;
+        }
+        if (!isOfCluster || !mine.codec().versions().has(envelope.version())) {
             LOG.warn(
                     "Node {} refuses node {} of cluster '{}', id {}, with messages of versions {}; known here are {}",
                     self,

@@ -172,6 +172,11 @@ final class Admission {
         return guest != null && guest.clusterId != 0 && guest.isConnected();
     }
 
+    /** Whether this start of a node has a connection in any lane. */
+    synchronized boolean isConnected(Guest guest) {
+        return guest.isConnected();
+    }
+
     /** Closes all connections of a node. */
     synchronized void dismiss(NodeId node) {
         Guest guest = guests.remove(node);

@@ -85,6 +85,9 @@ final class InboundHandler extends SimpleChannelInboundHandler<Frame> {
         leave();
         if (peer != null) {
             wiring.counters().of(peer.lane()).connectedIn.decrementAndGet();
+            if (!admission.isConnected(guest)) {
+                wiring.context().receiver().closed(peer.from(), peer.incarnation());
+            }
             peer = null;
         }
     }

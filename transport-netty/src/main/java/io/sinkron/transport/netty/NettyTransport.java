@@ -495,6 +495,13 @@ public final class NettyTransport implements Transport {
                     receiver.reached(node, address);
                 }
             }
+
+            @Override
+            public void closed(NodeId node, long incarnation) {
+                if (!closed) {
+                    receiver.closed(node, incarnation);
+                }
+            }
         };
     }
 

@@ -20,6 +20,7 @@ final class Node implements AutoCloseable {
     final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true, false);
     final LinkedBlockingQueue<Note> arrivals = new LinkedBlockingQueue<>();
     final Map<NodeId, String> reached = new ConcurrentHashMap<>();
+    final LinkedBlockingQueue<String> closed = new LinkedBlockingQueue<>();
     final Ends clients = new Ends();
     final NettyTransport transport;
 
@@ -39,6 +40,11 @@ final class Node implements AutoCloseable {
                     @Override
                     public void reached(NodeId node, String address) {
                         reached.put(node, address);
+                    }
+
+                    @Override
+                    public void closed(NodeId node, long ofStart) {
+                        closed.add(node + "/" + ofStart);
                     }
                 }));
     }

@@ -43,7 +43,7 @@ final class Machine {
     /** After so long a leader takes what is in flight for lost. Three of these end no other wait of a leader. */
     private static final long STALL = OPTIONS.electionTimeoutMinNanos() / 2;
 
-    private static final RandomGenerator LONGEST = new RandomGenerator() {
+    static final RandomGenerator LONGEST = new RandomGenerator() {
         @Override
         public long nextLong() {
             return 0;

@@ -51,12 +51,17 @@ final class MutatedRaft extends ClassLoader {
      * @return what {@link Search#summary} returns
      */
     static List<String> search(String file, String place, String instead, Setup setup, int limit) {
+        return search(file, place, instead, Search.class, setup.toNumbers(), limit);
+    }
+
+    /** As above, with any search that has a method like {@link Search#summary}. */
+    static List<String> search(String file, String place, String instead, Class<?> kind, int[] bounds, int limit) {
         try {
             MutatedRaft loader = new MutatedRaft(compile(file, mutated(file, place, instead)));
-            Class<?> search = loader.loadClass(Search.class.getName());
+            Class<?> search = loader.loadClass(kind.getName());
             Method summary = search.getDeclaredMethod("summary", int[].class, int.class);
             summary.setAccessible(true);
-            List<?> lines = (List<?>) summary.invoke(null, setup.toNumbers(), limit);
+            List<?> lines = (List<?>) summary.invoke(null, bounds, limit);
             return lines.stream().map(String.class::cast).toList();
         } catch (ReflectiveOperationException e) {
             throw new AssertionError(e);

@@ -52,6 +52,7 @@ final class StateHash {
             "Replication.heartbeatDeadline",
             "LeanEntries.lingerDeadline",
             "Leadership.slowSince",
+            "Leadership.earlierQuorumEnd",
             "Progress.departingSince",
             "Progress.movedAt");
     private static final Set<String> WRITES = Set.of(

@@ -59,7 +59,8 @@ class ApplicationsTest {
     @Test
     @Tag("slow")
     void aSeedIsTheSameRunAgain() {
-        Set<Habit> all = EnumSet.complementOf(EnumSet.of(Habit.ALL_FAULTS, Habit.UPGRADING));
+        // The checks of DYING_MEMBERS assume that there are no other faults.
+        Set<Habit> all = EnumSet.complementOf(EnumSet.of(Habit.ALL_FAULTS, Habit.UPGRADING, Habit.DYING_MEMBERS));
         Simulation simulation = Applications.simulation(1, all).build();
         assertEquals(simulation.run().eventHash(), simulation.run().eventHash());
     }

@@ -139,6 +139,7 @@ class ConsumersTest {
                             },
                             DEFAULTS.concurrency(4));
             await(3_000, () -> story.size() == 6);
+            story.subList(2, 4).sort(null); // two threads begin these at the same time
             assertEquals(List.of("0 attempt 2 again", "end", "1 attempt 1", "2 attempt 1", "end", "end"), story);
             script.nodes().get(2).start();
         });

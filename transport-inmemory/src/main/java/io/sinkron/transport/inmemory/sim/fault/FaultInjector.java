@@ -16,6 +16,7 @@ import io.sinkron.transport.inmemory.sim.world.StoreQuality;
 import io.sinkron.transport.inmemory.sim.world.World;
 import io.sinkron.transport.inmemory.sim.world.WorldObserver;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -322,6 +323,7 @@ public final class FaultInjector {
                 : clientCuts.joining(PartitionShape.draw(shuffled(source), faults.oneNodeAtATime(), source), source);
         mark(shape.name());
         shape.cuts().forEach(cut -> world.network().cut(cut.from(), cut.to(), true));
+        resetSometimes(shape.cuts(), source);
         afterwards(nanos, () -> shape.cuts().forEach(cut -> world.network().cut(cut.from(), cut.to(), false)));
     }
 
@@ -329,7 +331,16 @@ public final class FaultInjector {
         Cut link = link(host, source);
         mark("link clogged");
         world.network().clog(link.from(), link.to(), true);
+        resetSometimes(List.of(link), source);
         afterwards(nanos, () -> world.network().clog(link.from(), link.to(), false));
+    }
+
+    /** A firewall or a proxy may close the connections that it blocks. Then a live member looks like a killed one. */
+    private void resetSometimes(Collection<Cut> links, SeededRandom source) {
+        if (source.split("reset").nextBoolean()) {
+            mark("connections of a live member closed");
+            links.forEach(link -> world.network().reset(link.from(), link.to()));
+        }
     }
 
     /**

@@ -40,6 +40,9 @@ public final class SimulatedNetwork {
 
         /** A peer refuses this start of the node, as it has heard of one with this greater number. */
         default void outnumbered(long incarnation, long latest) {}
+
+        /** All connections from this start of a peer have closed. */
+        default void closed(NodeId peer, long incarnation) {}
     }
 
     private record Link(NodeId from, NodeId to) implements Comparable<Link> {
@@ -75,6 +78,7 @@ public final class SimulatedNetwork {
         private boolean cut;
         private boolean clogged;
         private long extraNanos;
+        private long lastArrivalNanos;
 
         LinkState(SeededRandom random) {
             this.random = random;
@@ -183,6 +187,27 @@ public final class SimulatedNetwork {
         link(from, to).extraNanos = extraNanos;
     }
 
+    /** The process of a member has ended and its machine runs: its peers see its connections close, unless a link is blocked. */
+    void ended(NodeId node) {
+        for (NodeId peer : receivers.keySet()) {
+            if (!peer.equals(node) && !link(node, peer).cut && !link(node, peer).clogged) {
+                reset(node, peer);
+            }
+        }
+    }
+
+    /** Closes the connections from one member to another, behind the messages in flight. The sender notices nothing. */
+    public void reset(NodeId from, NodeId to) {
+        Long incarnation = incarnations.getOrDefault(to, Map.of()).get(from);
+        if (incarnation != null) {
+            LinkState link = link(from, to);
+            long inFlightNanos = Math.max(0, link.lastArrivalNanos - scheduler.nowNanos());
+            scheduler.after(
+                    inFlightNanos + quality.minDelayNanos(),
+                    () -> receivers.get(to).closed(from, incarnation));
+        }
+    }
+
     /** Ends all partitions and clogs, and makes every link perfect. Messages in flight stay in flight. */
     public void heal() {
         quality = LinkQuality.PERFECT;
@@ -256,6 +281,7 @@ public final class SimulatedNetwork {
         if (link.clogged) {
             link.held.add(packet);
         } else {
+            link.lastArrivalNanos = Math.max(link.lastArrivalNanos, scheduler.nowNanos() + delayNanos);
             scheduler.after(delayNanos, () -> deliver(packet));
         }
     }

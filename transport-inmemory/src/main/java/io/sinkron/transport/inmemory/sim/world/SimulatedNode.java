@@ -235,6 +235,9 @@ public final class SimulatedNode extends SimulatedHost {
 
     @Override
     void ended(boolean withMachine) {
+        if (!withMachine) {
+            world.network().ended(id());
+        }
         storage.crash(withMachine);
         observers().forEach(observer -> observer.stopped(id()));
     }
@@ -409,6 +412,13 @@ public final class SimulatedNode extends SimulatedHost {
                 world.recorder().trace(id().value(), () -> "<- " + from + " " + message);
                 observers().forEach(observer -> observer.received(id(), from, message));
             });
+        }
+
+        @Override
+        public void closed(NodeId peer, long ofStart) {
+            SimulatedNode.this.arrived(
+                    new Input.PeerClosed(peer, ofStart),
+                    () -> world.recorder().trace(id().value(), () -> "<- " + peer + " has closed its connections"));
         }
 
         @Override
