@@ -69,6 +69,16 @@ public final class LeaseHolder {
     }
 
     /**
+     * Makes the next request due now if it is nearly due, because this node is awake or sends to the leader anyway. A
+     * request that travels with the answer to a heartbeat wakes neither node again.
+     */
+    public void askAlong(long now) {
+        if (askAtNanos - now <= options.renewNanos() / 4) {
+            askAtNanos = now;
+        }
+    }
+
+    /**
      * Takes an answer. An answer to an earlier start of this node, or to a request before {@link #dropped}, is ignored,
      * because its time has no meaning on this clock.
      *

@@ -342,7 +342,9 @@ public final class Node implements Machine {
             boolean isTooMuch = raftMessage instanceof RaftMessage.AppendEntries append
                     && !append.entries().isEmpty()
                     && route.isLogFull();
-            if (raftMessage instanceof RaftMessage.VoteRequest) {
+            if (raftMessage instanceof RaftMessage.AppendEntries) {
+                leaderLink.heardLeader(now);
+            } else if (raftMessage instanceof RaftMessage.VoteRequest) {
                 raft.clusterTimeIs(clock.known(now));
             } else if (raftMessage instanceof RaftMessage.PreVoteRequest request && group.hasLeft(from, request)) {
                 outputs.send(from, new ClusterMessage.NotAMember(fromIncarnation));

@@ -151,6 +151,11 @@ public final class LeaderLink {
         lease.askSoon(now);
     }
 
+    /** A heartbeat has come: a request for the lease that is nearly due travels with its answer. */
+    public void heardLeader(long now) {
+        lease.askAlong(now);
+    }
+
     /** Takes a message about sessions. */
     public void receive(NodeId from, LockMessage message, boolean isSure, long now) {
         if (message instanceof LockMessage.KeepAlive question) {
@@ -191,6 +196,7 @@ public final class LeaderLink {
 
     /** Sends the requests that are due. */
     public void tick(long installedEpoch, Optional<NodeId> leader, long now) {
+        lease.askAlong(now);
         sendReturn(leader, now);
         lease.poll(self, installedEpoch, now)
                 .map(request -> request.reaching(

@@ -321,7 +321,7 @@ final class Link {
                 }
             });
         };
-        loop.schedule(look, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+        loop.schedule(look, untilNext(LOOK_MILLIS), TimeUnit.NANOSECONDS);
     }
 
     /** A name was looked up; too late, if the attempt is over. */
@@ -392,9 +392,16 @@ final class Link {
         progressAtNanos = System.nanoTime();
         cancelTimer();
         int every = wiring.options().keepAliveMillis();
-        timer = loop.scheduleAtFixedRate(this::beat, every, every, TimeUnit.MILLISECONDS);
+        timer = loop.scheduleAtFixedRate(
+                this::beat, untilNext(every), TimeUnit.MILLISECONDS.toNanos(every), TimeUnit.NANOSECONDS);
         sayCluster();
         drain();
+    }
+
+    /** Returns the nanoseconds until the clock's next multiple of a period. So the timers of all links wake the thread once. */
+    private static long untilNext(int periodMillis) {
+        long period = TimeUnit.MILLISECONDS.toNanos(periodMillis);
+        return period - Math.floorMod(System.nanoTime(), period);
     }
 
     /**

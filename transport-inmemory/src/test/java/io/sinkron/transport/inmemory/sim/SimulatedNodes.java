@@ -22,6 +22,7 @@ import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
 import io.sinkron.transport.inmemory.sim.world.SimulatedProcess;
 import io.sinkron.transport.inmemory.sim.world.SimulatedStore;
 import io.sinkron.transport.inmemory.sim.world.World;
+import io.sinkron.transport.inmemory.sim.world.WorldObserver;
 import io.sinkron.wal.FileLogOptions;
 import io.sinkron.wire.MessageWire;
 import java.time.Duration;
@@ -73,19 +74,26 @@ public final class SimulatedNodes implements AutoCloseable {
         awaitReady();
     }
 
+    /** Starts three nodes under an observer's eyes. */
+    SimulatedNodes(WorldObserver observer) {
+        this(options -> options, Memory.REPLICATED, 3, 1, observer);
+        awaitReady();
+    }
+
     /** Starts three nodes without waiting for them, as they may never be ready. */
     public static SimulatedNodes starting(UnaryOperator<NodeOptions> change) {
         return new SimulatedNodes(change, Memory.REPLICATED, 3, 1);
     }
 
-    private SimulatedNodes(UnaryOperator<NodeOptions> change, Memory memory, int count, long seed) {
+    private SimulatedNodes(
+            UnaryOperator<NodeOptions> change, Memory memory, int count, long seed, WorldObserver... observers) {
         random = new SeededRandom(seed);
         scheduler = new Scheduler(random.split("ties"));
         Recorder recorder = new Recorder(scheduler);
         store = new SimulatedStore(scheduler, random.split("store"), recorder);
         SimulatedNetwork network =
                 new SimulatedNetwork(scheduler, random.split("network"), recorder, new MessageWire(), false);
-        world = new World(scheduler, network, store, recorder, List.of());
+        world = new World(scheduler, network, store, recorder, List.of(observers));
         SortedMap<NodeId, String> founders = new TreeMap<>();
         IntStream.rangeClosed(1, count).forEach(i -> founders.put(NodeId.of("n" + i), ""));
         for (NodeId id : founders.keySet()) {
