@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The requests of a client to a queue, at each point at which its connection can break. */
@@ -120,6 +121,26 @@ class ClientQueuesTest {
                         .deliveries()
                         .get(0)
                         .deliveries());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void messagesGoBackIfTheirReceiveHasEndedAndItsAnswerIsLost(boolean isOfMember, boolean isCancelled) {
+        String queue = queue(isOfMember);
+        group.members.queue(other, queue, send(), SECOND);
+        client.pipe().holdsAnswers = true;
+        long call = client.call(
+                (id, deadline) -> new Call.Queue(id, deadline, queue, RECEIVE), isCancelled ? SECOND : 100 * MILLI);
+        if (isCancelled) {
+            client.step(new Input.Cancel(call));
+        }
+        group.advance(200 * MILLI);
+        client.pipe().reset();
+        group.advance(200 * MILLI);
+        client.answer(call, Refusal.class);
+        List<QueueAnswer.Delivery> again = client.answer(client.queue(queue, RECEIVE), QueueAnswer.Received.class)
+                .deliveries();
+        assertEquals(1, again.get(0).deliveries());
     }
 
     @Test

@@ -279,8 +279,9 @@ final class OutStreams {
                     request instanceof QueueRequest.Dequeue dequeue ? now + dequeue.waitMillis() * 1_000_000 : now;
         }
 
+        /** A client's last attempt of a receive may be a read, which only undoes the earlier ones. */
         Optional<Relay> relayOfReceive() {
-            return isDequeue() ? relay : Optional.empty();
+            return RequestRules.isHarmless(request) ? relay : Optional.empty();
         }
 
         boolean isDequeue() {

@@ -122,7 +122,7 @@ final class ClientRequests {
             outputs.complete(call.id(), refusal.get());
             return;
         }
-        Open open = open(call.id(), request, call.deadlineNanos(), now);
+        Open open = open(++lastId, call.id(), request, call.deadlineNanos(), now);
         byCall.put(call.id(), open);
         if (isKeepAlive) {
             link.keepAliveWithin(call.deadlineNanos() - now, now);
@@ -132,8 +132,8 @@ final class ClientRequests {
         }
     }
 
-    private Open open(long call, ClientRequest request, long deadlineNanos, long now) {
-        Open open = new Open(++lastId, call, request, deadlineNanos, now);
+    private Open open(long id, long call, ClientRequest request, long deadlineNanos, long now) {
+        Open open = new Open(id, call, request, deadlineNanos, now);
         open.timer = deadlines.schedule(deadlineNanos, open);
         held.put(open.id, open);
         return open;
@@ -233,6 +233,7 @@ final class ClientRequests {
     private void answered(Open open, Answer answer, long now) {
         if (open.isEnded) {
             giveBack(open, answer, now);
+            reclaim(open, answer instanceof QueueAnswer.Received);
         } else if (answer instanceof Refusal.Cancelled && open.cancelled == null) {
             again(open, false, true);
         } else if (answer instanceof Refusal.Cancelled) {
@@ -257,7 +258,24 @@ final class ClientRequests {
                     .map(QueueAnswer.Delivery::receipt)
                     .toList();
             QueueRequest nack = new QueueRequest.Operate(new QueueOp.Nack(receipts, QueueTable.UNDELIVERED, false, ""));
-            open(NO_CALL, new ClientRequest.ToQueue(to.queue(), nack), now + GIVE_BACK_NANOS, now);
+            open(++lastId, NO_CALL, new ClientRequest.ToQueue(to.queue(), nack), now + GIVE_BACK_NANOS, now);
+        }
+    }
+
+    /**
+     * Undoes a receive that is over although the answer of an attempt was lost. The queue's owner takes the messages of
+     * that attempt back when it sees a later one. So a last attempt follows, which only counts the messages.
+     *
+     * @param hasReachedOwner whether a later attempt is known to have done that
+     */
+    private void reclaim(Open open, boolean hasReachedOwner) {
+        if (!hasReachedOwner
+                && open.attempt > 1
+                && open.request.isReceive()
+                && open.request instanceof ClientRequest.ToQueue to) {
+            ClientRequest count = new ClientRequest.ToQueue(to.queue(), new QueueRequest.Operate(new QueueOp.Stats()));
+            open(open.id, NO_CALL, count, open.deadlineNanos + GIVE_BACK_NANOS, open.madeNanos).attempt =
+                    open.attempt + 1;
         }
     }
 
@@ -267,10 +285,11 @@ final class ClientRequests {
      * @param isReturned whether the member has given it back, and so doesn't begin it later
      */
     private void again(Open open, boolean maybeDone, boolean isReturned) {
+        open.attempt += maybeDone ? 1 : 0;
         if (open.isEnded) {
+            reclaim(open, false);
             return;
         }
-        open.attempt += maybeDone ? 1 : 0;
         open.breaks += isReturned ? 0 : 1;
         boolean mayRepeat =
                 isRepeatable(open.request) || (isReturned && open.request instanceof ClientRequest.Reconfigure);
@@ -309,6 +328,9 @@ final class ClientRequests {
         held.remove(open.id);
         if (byCall.remove(open.call) != null) {
             outputs.complete(open.call, answer);
+        }
+        if (!sent.containsKey(open.id)) {
+            reclaim(open, answer instanceof QueueAnswer.Received);
         }
     }
 
