@@ -51,6 +51,7 @@ public final class SimulatedNode extends SimulatedHost {
     private NodeOptions present;
     private Collection<String> peers = List.of();
     private long nextWallOffMillis;
+    private boolean hadFewVoters;
 
     private Node node;
     private StoreCalls stores;
@@ -254,6 +255,8 @@ public final class SimulatedNode extends SimulatedHost {
 
     @Override
     void published(NodeEvent event) {
+        hadFewVoters |= event instanceof NodeEvent.MembersChanged changed
+                && changed.group().voters().size() < 3;
         observers().forEach(observer -> observer.published(id(), event));
     }
 
@@ -306,12 +309,17 @@ public final class SimulatedNode extends SimulatedHost {
         world.recorder().hash().add(world.network().send(id(), incarnation, piece.to(), message));
     }
 
-    /** How wrong the wall clock is at a start: now and then by an hour, and at one of three nodes or more by days. */
+    /**
+     * How wrong the wall clock is at a start: now and then by an hour, and at one of three voters or more by days ahead.
+     * A clock that is days behind may date the founding, and only a real node remembers that gap for its next start.
+     */
     private int wallOffMillis() {
-        boolean mayBeDays =
-                options.voters().size() > 2 && options.voters().get(0).equals(id());
+        boolean mayBeDays = !hadFewVoters
+                && options.voters().size() > 2
+                && options.voters().get(0).equals(id());
         int most = random.nextInt(10) > 0 ? 5_000 : mayBeDays ? 5 * 86_400_000 : 3_600_000;
-        return random.nextInt(-most, most + 1);
+        int off = random.nextInt(-most, most + 1);
+        return off < -3_600_000 ? -off : off;
     }
 
     /** Returns the observers; nodes of another cluster have none. */
