@@ -8,15 +8,15 @@ import java.util.stream.Stream;
  *
  * @param name names its chart, and selects it with {@code --only}
  * @param title describes one operation
- * @param share its part of the short report's time, in about seconds; 0 if only the long report has it
+ * @param seconds about how long it takes in the short report on two cores; 0 if only the long report has it
  * @param entries Sinkron first
  */
-record Contest(String name, String title, int share, List<Entry> entries, List<Goal> goals) {
+record Contest(String name, String title, int seconds, List<Entry> entries, List<Goal> goals) {
     Contest with(Entry... more) {
         return new Contest(
                 name,
                 title,
-                share,
+                seconds,
                 Stream.concat(entries.stream(), Stream.of(more)).toList(),
                 goals);
     }

@@ -77,7 +77,7 @@ final class Contests {
         Contest contest = new Contest(
                 "locks",
                 "Lock and unlock: two commands",
-                115,
+                120,
                 List.of(async, threads, memory, hazelcast, redisson, sofa, sofaThreads, bare),
                 List.of(
                         new Goal("lock pair of one blocking thread, p50", threads, bare, 1, MEDIAN_TIME, 1.5),
@@ -96,7 +96,7 @@ final class Contests {
         return new Contest(
                 "contended",
                 "Lock and unlock one lock that all threads want",
-                20,
+                18,
                 List.of(ours, hazelcast),
                 List.of(new Goal("`volatileLog()`, one lock for 16 threads", ours, hazelcast, 16, RATE, 1)));
     }
@@ -120,7 +120,7 @@ final class Contests {
         Contest contest = new Contest(
                 "queues",
                 "Send, receive and acknowledge a message of 100 bytes, 8 queues",
-                50,
+                40,
                 List.of(ours, redisson, synced),
                 List.of(
                         new Goal("queue cycles, 64 in flight", ours, redisson, 64, RATE, 0.8),
@@ -192,12 +192,13 @@ final class Contests {
                 "HazelcastWrites$Invalidating",
                 256);
         String title = "Write a key of which two other nodes have copies";
-        return withInLong(new Contest("invalidations", title, 22, List.of(ours, infinispan), List.of()), hazelcast);
+        return withInLong(new Contest("invalidations", title, 24, List.of(ours, infinispan), List.of()), hazelcast);
     }
 
     /** In one JVM, the loop that calls the caches would be compiled for the first of them. */
     private Contest hits() {
-        Entry ours = Entry.of("Sinkron", "linearizable", Hits.Strict.class, 1).alone(1);
+        Entry ours = Entry.of("Sinkron, a member", "linearizable", Hits.Strict.class, 1)
+                .alone(1);
         Entry tick = Entry.of("Sinkron, ReadMode.TICK", "linearizable unless the process pauses", Hits.Tick.class, 1)
                 .alone(1);
         Entry client = Entry.of("Sinkron, a client", "linearizable", Hits.AtClient.class, 1)
@@ -206,8 +207,8 @@ final class Contests {
                 .alone(1);
         Contest contest = new Contest(
                 "hits",
-                "1,000 hits of a local cache, at a member and at clients",
-                32,
+                "1,000 hits of a local cache",
+                30,
                 List.of(ours, tick, client, caffeine),
                 List.of(new Goal("1,000 cache hits at a client", client, caffeine, 1, MEAN_TIME, 1.5)));
         return withInLong(

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * @param type the {@link Contender} that runs it; those of peers exist only if the jar was built with {@code -Ppeers}
  * @param size the argument of the contender's constructor; 0 if it has none
  * @param jvm where it runs
- * @param paces the loads at which it is measured, ascending
+ * @param paces the loads at which it is measured, the lightest first
  */
 record Entry(String name, String promise, String type, int size, Jvm jvm, List<Pace> paces) {
     /** Entries with equal JVMs share a process, and so its compiled code. */

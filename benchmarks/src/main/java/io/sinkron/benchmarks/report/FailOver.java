@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
-/** Kills the leader of three servers, and measures how long a caller at another server gets no lock. */
+/** Kills the leader of three servers that the launcher has started, and measures how long a caller at another server gets no lock. */
 @NullMarked
 final class FailOver {
     static final String NAME = "fail-over";
@@ -39,7 +39,7 @@ final class FailOver {
     /** Returns the mark for the median of an odd number of kills. */
     static List<Mark> measure(int kills) throws IOException, InterruptedException {
         double[] micros = new double[kills];
-        try (Servers servers = new Servers(Servers.plain(Servers.JAR))) {
+        try (Servers servers = new Servers(List.of(Servers.LAUNCHER.toString()))) {
             FailOver failOver = new FailOver(servers);
             for (int i = 0; i < kills; i++) {
                 servers.startAll();

@@ -36,10 +36,11 @@ record Goal(String what, Entry ours, Entry other, int inFlight, Kind kind, doubl
     private Figure figure(Result result) {
         double rate = result.perSecond().median();
         int width = result.pace().inFlight();
-        return switch (kind) {
+        Figure figure = switch (kind) {
             case RATE -> Figure.of(rate, width == inFlight ? "a second" : "a second at " + width);
             case MEDIAN_TIME -> Figure.time(result.median(Window::p50));
             case MEAN_TIME -> Figure.time(1e6 / rate);
         };
+        return new Figure(figure.value(), figure.text() + result.caveat());
     }
 }

@@ -4,10 +4,10 @@ import io.sinkron.benchmarks.report.Entry.Jvm;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
 final class Match {
     private static final long TURN_MILLIS = 2_000;
 
-    /** A JVM gets these turns even if the contest's time is used up. */
+    /** A JVM that is still compiling gets these turns even if the contest's time is used up. */
     private static final int MIN_TURNS = 2;
 
     private final Contest contest;
@@ -37,15 +37,18 @@ final class Match {
 
     /** @param endNanos when the contest should be over; the warm-up is cut short for it */
     Outcome run(long endNanos) throws IOException {
+        long beginNanos = System.nanoTime();
         // Most of a start is waiting for elections, so the JVMs start side by side.
         entries().stream()
                 .map(entry -> CompletableFuture.runAsync(() -> start(entry), task -> new Thread(task).start()))
                 .toList()
                 .forEach(CompletableFuture::join);
+        System.out.println("  started in " + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos) + " ms");
         List<Result> results = new ArrayList<>();
         entries()
-                .forEach(entry ->
-                        entry.paces().forEach(pace -> results.add(new Result(entry, pace, new ArrayList<>()))));
+                .forEach(entry -> entry.paces()
+                        .forEach(pace ->
+                                results.add(new Result(entry, pace, effort.windowMillis(), new ArrayList<>()))));
         long windowsMillis = effort.windowMillis() * Effort.ROUNDS * results.size();
         Map<String, Long> warmUpSeconds = warmUp(endNanos - TimeUnit.MILLISECONDS.toNanos(windowsMillis));
         Limits limits = Limits.measure();
@@ -53,7 +56,7 @@ final class Match {
         results.sort(Comparator.comparingInt(result -> result.pace().inFlight()));
         for (int round = 0; round < Effort.ROUNDS; round++) {
             for (Result result : results) {
-                window(result.entry(), result.pace(), effort.windowMillis()).ifPresent(result.windows()::add);
+                window(result.entry(), result.pace(), result.windowMillis()).ifPresent(result.windows()::add);
             }
         }
         results.removeIf(result -> failures.containsKey(result.entry()));
@@ -68,7 +71,7 @@ final class Match {
     }
 
     private Worker worker(Entry entry) {
-        return Optional.ofNullable(workers.get(entry.jvm())).orElseThrow();
+        return Objects.requireNonNull(workers.get(entry.jvm()));
     }
 
     private void start(Entry entry) {
@@ -89,37 +92,41 @@ final class Match {
                 .forEach(entry -> cold.computeIfAbsent(entry.jvm(), jvm -> new ArrayList<>())
                         .add(entry));
         Map<String, Long> seconds = new LinkedHashMap<>();
-        Map<Jvm, Integer> quietTurns = new HashMap<>();
         for (int turn = 1; !cold.isEmpty() && turn * TURN_MILLIS <= effort.warmUpMillis(); turn++) {
             long roundNanos = TimeUnit.MILLISECONDS.toNanos(TURN_MILLIS * cold.size());
             if (turn > MIN_TURNS && System.nanoTime() + roundNanos / 2 - endNanos > 0) {
                 break;
             }
-            cold.forEach((jvm, entries) -> {
-                quietTurns.put(jvm, isQuiet(entries) ? quietTurns.getOrDefault(jvm, 0) + 1 : 0);
+            List<String> compiled = new ArrayList<>();
+            for (Jvm jvm : List.copyOf(cold.keySet())) {
+                List<Entry> entries = Objects.requireNonNull(cold.get(jvm));
+                long millis = turn(entries);
+                compiled.add(jvm.name() + " " + millis);
                 seconds.merge(jvm.name(), TURN_MILLIS / 1_000, Long::sum);
-            });
-            cold.keySet().removeIf(jvm -> quietTurns.getOrDefault(jvm, 0) >= MIN_TURNS);
+                // The compilers of servers can't be seen from here, so servers get all turns.
+                if (!Window.isBusy((double) millis, TURN_MILLIS)
+                        && entries.stream().noneMatch(Entry::needsServers)) {
+                    cold.remove(jvm);
+                }
+            }
+            System.out.println("  warming up, ms of compiling: " + String.join("; ", compiled));
         }
         return seconds;
     }
 
-    /** Runs one turn of a JVM. The compilers of servers can't be seen from here, so servers get all turns. */
-    private boolean isQuiet(List<Entry> entries) {
+    /** Runs one turn of a JVM, and returns how long its compilers have worked, in milliseconds. */
+    private long turn(List<Entry> entries) {
         long millis = TURN_MILLIS / entries.size();
         long compilingMillis = 0;
         for (Entry entry : entries) {
-            compilingMillis += compilingMillis(entry, entry.widest(), millis * 3 / 4);
-            compilingMillis += compilingMillis(entry, 1, millis / 4);
+            compilingMillis += compilingMillis(entry, Pace.closed(entry.widest()), millis * 3 / 4);
+            compilingMillis += compilingMillis(entry, entry.paces().get(0), millis / 4);
         }
-        return !Window.isBusy((double) compilingMillis, TURN_MILLIS)
-                && entries.stream().noneMatch(Entry::needsServers);
+        return compilingMillis;
     }
 
-    private long compilingMillis(Entry entry, int inFlight, long millis) {
-        return window(entry, Pace.closed(inFlight), millis)
-                .map(Window::compilingMillis)
-                .orElse(0L);
+    private long compilingMillis(Entry entry, Pace pace, long millis) {
+        return window(entry, pace, millis).map(Window::compilingMillis).orElse(0L);
     }
 
     private Optional<Window> window(Entry entry, Pace pace, long millis) {

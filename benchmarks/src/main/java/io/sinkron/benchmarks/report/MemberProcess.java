@@ -40,6 +40,8 @@ public final class MemberProcess implements AutoCloseable {
     /** Starts the members and waits until they serve. */
     MemberProcess(Path log) throws IOException {
         List<String> command = Worker.java(1);
+        // First touches of the heap would count as the processor time of the members.
+        command.add("-XX:+AlwaysPreTouch");
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), MemberProcess.class.getName()));
         process = new ProcessBuilder(command)
                 .redirectError(Redirect.appendTo(log.toFile()))

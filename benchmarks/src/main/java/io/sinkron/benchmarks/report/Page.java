@@ -45,7 +45,7 @@ final class Page {
     }
 
     /** Adds a contest's summary and its table of all loads, and returns the latter. */
-    String add(Contest contest, Outcome outcome, Effort effort) {
+    String add(Contest contest, Outcome outcome) {
         List<Result> best = contest.entries().stream()
                 .flatMap(entry -> outcome.best(entry, Integer.MAX_VALUE).stream())
                 .toList();
@@ -65,7 +65,7 @@ final class Page {
         List<String> table = new ArrayList<>();
         table.add("| system | load | a second (slowest to fastest) | p50 | p99 | p99.9 | notes |");
         table.add("|---|---|---|---|---|---|---|");
-        outcome.results().forEach(result -> table.add(row(result, effort)));
+        outcome.results().forEach(result -> table.add(row(result)));
         table.addAll(List.of("", circumstances(outcome)));
         loads.addAll(List.of("", "### " + contest.title(), ""));
         loads.addAll(table);
@@ -90,7 +90,7 @@ final class Page {
         return cells(
                 best.entry().name(),
                 best.entry().promise(),
-                count(best.perSecond().median()) + (best.failed() == 0 ? "" : ", with failures"),
+                count(best.perSecond().median()) + best.caveat(),
                 best.pace().text(),
                 time(best.median(Window::p50)),
                 time(best.median(Window::p99)),
@@ -98,14 +98,13 @@ final class Page {
                 single.map(result -> time(result.median(Window::p50))).orElse(""));
     }
 
-    private static String row(Result result, Effort effort) {
+    private static String row(Result result) {
         List<String> notes = new ArrayList<>();
         if (result.failed() > 0) {
             notes.add(result.failed() + " operations failed");
         }
-        double compilingMillis = result.median(Window::compilingMillis);
-        if (Window.isBusy(compilingMillis, effort.windowMillis())) {
-            notes.add("still compiling, " + count(compilingMillis) + " ms a window");
+        if (result.isCompiling()) {
+            notes.add("still compiling, " + count(result.median(Window::compilingMillis)) + " ms a window");
         }
         if (result.pace().inFlight() == 1) {
             notes.add("the caller allocates " + count(result.median(Window::callerBytes)) + " B");

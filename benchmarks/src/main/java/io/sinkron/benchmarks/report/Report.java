@@ -74,16 +74,14 @@ public final class Report {
         Files.writeString(LOG, "");
         Path directory = Files.createTempDirectory("sinkron-report");
         Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(directory)));
-        int status = 1;
-        try {
-            new Report(isShort, only, file).run(release, redis, directory);
-            System.out.println("The report is in " + file + ", and what the systems logged in " + LOG);
-            status = 0;
-        } catch (IOException | RuntimeException e) {
-            e.printStackTrace();
-        }
-        // The threads of a measurement that hangs would keep this process alive.
-        System.exit(status);
+        // The threads of a measurement that hangs would keep this process alive, so both ways out are exits.
+        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
+            failure.printStackTrace();
+            System.exit(1);
+        });
+        new Report(isShort, only, file).run(release, redis, directory);
+        System.out.println("The report is in " + file + ", and what the systems logged in " + LOG);
+        System.exit(0);
     }
 
     private static void refuse(String message) {
@@ -165,17 +163,14 @@ public final class Report {
         page.write();
     }
 
-    /** A JVM lives from its first contest to its last. Each contest may use its share of the time that is left. */
+    /** A JVM lives from its first contest to its last. */
     private void runContests(RedisServers redis, Path directory) throws IOException {
         List<Contest> left = new ArrayList<>(Contests.all(isShort));
-        left.removeIf(contest -> !isChosen(contest.name(), contest.share() > 0));
+        left.removeIf(contest -> !isChosen(contest.name(), contest.seconds() > 0));
         Map<Jvm, Worker> workers = new HashMap<>();
         while (!left.isEmpty()) {
-            long shares = left.stream().mapToLong(Report::share).sum();
             Contest contest = left.remove(0);
             announce(contest.name(), contest.title());
-            long now = System.nanoTime();
-            long nanosLeft = beginNanos + TimeUnit.MILLISECONDS.toNanos(effort.totalMillis()) - now;
             Map<Entry, String> obstacles = new HashMap<>();
             for (Entry entry : contest.entries()) {
                 entry.obstacle(redis).ifPresent(why -> obstacles.put(entry, why));
@@ -183,9 +178,8 @@ public final class Report {
                     workers.put(entry.jvm(), new Worker(entry.jvm(), effort, redis, directory, LOG));
                 }
             }
-            Outcome outcome =
-                    new Match(contest, effort, workers, obstacles).run(now + nanosLeft / shares * share(contest));
-            System.out.println(page.add(contest, outcome, effort));
+            Outcome outcome = new Match(contest, effort, workers, obstacles).run(endNanos(contest, left));
+            System.out.println(page.add(contest, outcome));
             add(contest.goals().stream().map(goal -> goal.judge(outcome)).toList());
             for (Jvm jvm : List.copyOf(workers.keySet())) {
                 // A contender that has failed may have left threads that would disturb later contests.
@@ -198,8 +192,13 @@ public final class Report {
         }
     }
 
-    private static long share(Contest contest) {
-        return contest.share() > 0 ? contest.share() : TimeUnit.MINUTES.toSeconds(1);
+    /** Returns when a contest must end so that the later ones get their time. If time is short, all lose equally. */
+    private long endNanos(Contest contest, List<Contest> later) {
+        long now = System.nanoTime();
+        long left = beginNanos + TimeUnit.MILLISECONDS.toNanos(effort.totalMillis()) - now;
+        long reserved = later.stream().mapToLong(Contest::seconds).sum();
+        long share = left / Math.max(1, contest.seconds() + reserved) * contest.seconds();
+        return now + Math.max(share, left - TimeUnit.SECONDS.toNanos(reserved));
     }
 
     private static boolean isNeeded(Jvm jvm, List<Contest> contests) {

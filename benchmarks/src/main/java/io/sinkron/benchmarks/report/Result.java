@@ -9,7 +9,7 @@ import java.util.function.ToDoubleFunction;
  * @param entry the contender
  * @param windows one a round, in order
  */
-record Result(Entry entry, Pace pace, List<Window> windows) {
+record Result(Entry entry, Pace pace, long windowMillis, List<Window> windows) {
     /** Minimum, median and maximum. */
     record Spread(double min, double median, double max) {}
 
@@ -26,6 +26,15 @@ record Result(Entry entry, Pace pace, List<Window> windows) {
         int n = sorted.length;
         double median = (sorted[(n - 1) / 2] + sorted[n / 2]) / 2;
         return new Spread(sorted[0], median, sorted[n - 1]);
+    }
+
+    boolean isCompiling() {
+        return Window.isBusy(median(Window::compilingMillis), windowMillis);
+    }
+
+    /** Returns what a reader of a figure must know, to be appended to it; mostly nothing. */
+    String caveat() {
+        return (failed() > 0 ? ", with failures" : "") + (isCompiling() ? ", still compiling" : "");
     }
 
     long failed() {

@@ -17,9 +17,9 @@ record Window(
         double perSecond, double p50, double p99, double p999, double callerBytes, long compilingMillis, long failed) {
     static final String WORD = "window";
 
-    /** Returns whether the compilers have worked for a fifth of the time or more. */
+    /** Returns whether the compilers are still at work: their threads together for half of the time or more. */
     static boolean isBusy(double compilingMillis, long millis) {
-        return compilingMillis >= millis / 5.0;
+        return compilingMillis >= millis / 2.0;
     }
 
     /** Returns the line that a worker prints. */

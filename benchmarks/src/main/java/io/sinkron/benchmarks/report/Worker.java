@@ -82,13 +82,12 @@ public final class Worker implements AutoCloseable {
         commands = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
     }
 
-    /** Returns the beginning of a command that starts a JVM with a pre-touched heap. */
+    /** Returns the beginning of a command that starts a JVM with a fixed heap. */
     static List<String> java(int heapGibibytes) {
         return new ArrayList<>(List.of(
                 JAVA,
                 "-Xms" + heapGibibytes + "g",
                 "-Xmx" + heapGibibytes + "g",
-                "-XX:+AlwaysPreTouch",
                 "-XX:+UseParallelGC",
                 // Under full load a single optimizing compiler gets a small share of the processors.
                 "-XX:CICompilerCount=9"));
