@@ -22,9 +22,13 @@ import io.sinkron.spi.QueueAnswer.Delivery;
 import io.sinkron.spi.QueueOp;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.Random;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -207,6 +211,49 @@ class DirectQueueCallsTest {
             assertEquals(entries, index() - before);
             ask(leader, ack(answer(waiting)));
         }
+    }
+
+    @Test
+    void noConsumerWaitsWhileAMessageIsReady() {
+        startUnawaited();
+        Random random = new Random(1);
+        List<Long> waiting = new ArrayList<>();
+        Queue<Answer> held = new ArrayDeque<>();
+        int ready = 0;
+        for (int round = 0; round < 1_000; round++) {
+            for (int i = random.nextInt(4); i >= 0; i--) {
+                NodeId at = ClientGroup.MEMBERS.get(random.nextInt(3));
+                int dice = random.nextInt(3);
+                if (dice == 0 && ready < 2) {
+                    begin(at, queue, send("m"));
+                    ready++;
+                } else if (dice == 1 && waiting.size() < 2) {
+                    waiting.add(begin(at, queue, WAIT));
+                } else if (!held.isEmpty()) {
+                    begin(at, queue, ack(held.remove()));
+                }
+            }
+            group.settle();
+            for (Long receive : List.copyOf(waiting)) {
+                if (group.answer(receive).isPresent()) {
+                    waiting.remove(receive);
+                    held.add(answer(receive));
+                    ready--;
+                }
+            }
+            assertTrue(ready == 0 || waiting.isEmpty(), "round " + round);
+        }
+    }
+
+    @Test
+    void aDirectAckDoesNotCancelTheWakeOfASendAtTheOwner() {
+        start(options -> options);
+        long first = call(caller, WAIT);
+        ask(caller, send("a"));
+        begin(leader, queue, ack(answer(first)));
+        long second = begin(owner, queue, WAIT);
+        call(owner, send("b"));
+        assertEquals("b", body(only(answer(second))));
     }
 
     @Test

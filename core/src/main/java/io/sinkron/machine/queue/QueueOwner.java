@@ -165,12 +165,12 @@ final class QueueOwner {
         if (queue != null) {
             queue.isAbsent = false;
             part.consumers().forEach(queue::delivered);
-            swept(queue, table.swept(storeMillis), now);
-            if (queue.hasMoves || !queue.parked.isEmpty()) {
-                dirty.add(queue);
-            } else {
-                queue.wakeHint = 0;
-            }
+            QueueAnswer.Swept swept = table.swept(storeMillis);
+            state.due(queue, swept.nextDueMillis(), now);
+            queue.hasMoves |= swept.movesPending();
+            // A consumer that isn't parked yet looks at the queue after this command.
+            BatchMaker.hint(queue, queue.parked.isEmpty() ? 0 : swept.ready());
+            dirty.add(queue);
         }
     }
 
