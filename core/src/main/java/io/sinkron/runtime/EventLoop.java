@@ -44,6 +44,9 @@ public final class EventLoop extends Loop<Node> implements Driver {
     private int level;
 
     private boolean isFlushDue;
+    /** Whether this turn has completed a write by itself. */
+    private boolean hasWritten;
+
     private long clocksComparedNanos = SystemClock.nanos();
     /** The number of this start from the next turn on; 0 to keep the present one. */
     private long nextNumber;
@@ -137,13 +140,14 @@ public final class EventLoop extends Loop<Node> implements Driver {
         if (nextNumber > 0 && !isHandingOver) {
             renumber();
         }
-        List<NodeEffect> effects = step();
-        long now = SystemClock.nanos();
-        meters.applied(node.lastToken(), now);
-        for (NodeEffect effect : effects) {
-            perform(effect);
+        hasWritten = false;
+        stepAndPerform();
+        if (hasWritten) {
+            // The write's completion is in the mailbox. Its messages leave together with those of the entries.
+            stepAndPerform();
         }
-        if (!effects.isEmpty() || isFlushDue) {
+        long now = SystemClock.nanos();
+        if (isFlushDue) {
             isFlushDue = false;
             parts.transport().flush();
         }
@@ -158,6 +162,15 @@ public final class EventLoop extends Loop<Node> implements Driver {
             compareClocks();
             node.step(new Input.StoreTroubles(stores.troubles(status().settings())), SystemClock.nanos());
         }
+    }
+
+    private void stepAndPerform() {
+        List<NodeEffect> effects = step();
+        meters.applied(node.lastToken(), SystemClock.nanos());
+        for (NodeEffect effect : effects) {
+            perform(effect);
+        }
+        isFlushDue |= !effects.isEmpty();
     }
 
     private void compareClocks() {
@@ -205,7 +218,7 @@ public final class EventLoop extends Loop<Node> implements Driver {
 
     @Override
     public void persist(RaftEffects.Write write) {
-        storage.write(write);
+        hasWritten |= storage.write(write);
     }
 
     @Override

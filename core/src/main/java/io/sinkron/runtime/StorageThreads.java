@@ -8,6 +8,7 @@ import io.sinkron.machine.raft.RaftMessage;
 import io.sinkron.node.Input;
 import io.sinkron.node.state.SnapshotTask;
 import io.sinkron.spi.LogStore;
+import io.sinkron.wal.VolatileLogStore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
@@ -23,6 +24,7 @@ final class StorageThreads {
     /** How long an interrupted reader gets to end; one that hangs in the disk ends later. */
     private static final long END_MILLIS = 200;
 
+    private final boolean isInMemory;
     private final StorageWriter writer;
     private final Thread writerThread;
     private final LogReader reader;
@@ -46,11 +48,14 @@ final class StorageThreads {
             BiConsumer<NodeId, RaftMessage> send,
             Runnable turnHere,
             BiConsumer<String, Throwable> failed) {
+        this.isInMemory = store instanceof VolatileLogStore;
         this.writer = new StorageWriter(
                 store,
                 sequence -> {
                     mailbox.add(Mailbox.step(new Input.Persisted(sequence)));
-                    turnHere.run();
+                    if (!isInMemory) {
+                        turnHere.run();
+                    }
                 },
                 bytes -> mailbox.put(Mailbox.step(new Input.DiskHolds(bytes))),
                 renumbered,
@@ -81,8 +86,18 @@ final class StorageThreads {
         return writer;
     }
 
-    void write(Write write) {
-        writer.submit(write);
+    /**
+     * Begins a write, in a turn. A log in memory never waits, so it is written at once.
+     *
+     * @return whether the write's completion is in the mailbox already
+     */
+    boolean write(Write write) {
+        if (isInMemory) {
+            writer.writeHere(write);
+        } else {
+            writer.submit(write);
+        }
+        return isInMemory;
     }
 
     void read(Fetch fetch) {

@@ -98,6 +98,19 @@ final class StorageWriter implements Runnable {
         queue.add(write);
     }
 
+    /** Writes on the calling thread. Only for a store that never waits, and in place of {@link #submit} for all writes. */
+    void writeHere(Write write) {
+        long startNanos = SystemClock.nanos();
+        try {
+            write(List.of(write));
+        } catch (IOException e) {
+            failed.accept(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        durations.add(SystemClock.nanos() - startNanos);
+    }
+
     /** Requests a number for this start above the given one. {@code renumbered} takes it within about a second. */
     void outnumber(long latest) {
         outnumberedBy = Math.max(outnumberedBy, latest);

@@ -1,10 +1,16 @@
 package io.sinkron.runtime;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
+import io.sinkron.Bytes;
 import io.sinkron.NodeId;
+import io.sinkron.machine.raft.RaftEffects.Write;
 import io.sinkron.machine.raft.RaftMessage;
 import io.sinkron.node.NodeOptions;
+import io.sinkron.spi.LogBatch;
+import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.Message;
 import io.sinkron.spi.Transport;
 import io.sinkron.wal.VolatileLogStore;
@@ -49,6 +55,27 @@ class TurnOfArrivalsTest {
         public void close() {
             // Nothing was opened.
         }
+    }
+
+    @Test
+    void aLogInMemoryIsWrittenWithoutTheStorageThread() throws IOException {
+        VolatileLogStore store = new VolatileLogStore(1);
+        store.recover();
+        Mailbox mailbox = new Mailbox(1, () -> 0);
+        StorageThreads unstarted = new StorageThreads(
+                SELF,
+                "test",
+                store,
+                mailbox,
+                number -> {},
+                (to, message) -> {},
+                () -> fail("a turn within a turn"),
+                (what, cause) -> fail(what));
+        List<LogEntry> entries = List.of(new LogEntry(1, 1, 0, LogEntry.Kind.NOOP, Bytes.EMPTY));
+        assertTrue(
+                unstarted.write(new Write(1, new LogBatch(Optional.empty(), 0, entries), Optional.empty(), List.of())));
+        assertEquals(entries, store.read(1, 1));
+        assertTrue(mailbox.hasInputs());
     }
 
     @Test
