@@ -121,6 +121,16 @@ class LeanCommandsTest {
         assertTrue(group.answer(read).orElseThrow().toString().contains(origin.value()));
     }
 
+    @Test
+    void aCommandSoonAfterAnotherCausesNoTick() {
+        start(FeatureLevel.V2);
+        granted(acquire(leader));
+        group.step(leader, new Call.Replicate(Long.MAX_VALUE, group.now() + SECOND, new LockCommand.PassTime(), 0));
+        assertTrue(group.node(leader).deadline() - group.now() > 0);
+        group.settle();
+        assertTrue(group.answer(Long.MAX_VALUE).isPresent());
+    }
+
     /** The leader answers keepalives from its own state. */
     @Test
     void noSessionIsOpenBeforeTheLeaderKnowsIt() {

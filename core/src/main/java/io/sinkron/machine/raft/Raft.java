@@ -227,9 +227,11 @@ public final class Raft {
      * effects to take.
      */
     public long deadline() {
-        if (hasEffects()) {
-            return state.now();
-        }
+        return hasEffects() ? state.now() : timerDeadline();
+    }
+
+    /** Returns when {@link #tick} is needed next, whether there are effects to take or not. */
+    public long timerDeadline() {
         return leadership.isPresent() ? leadership.get().deadline() : election.deadline();
     }
 

@@ -649,7 +649,7 @@ final class RaftState {
 
         /** Whether a replaced snapshot has no transfer any more. */
         boolean hasUnused(Predicate<SnapshotContent> isSent) {
-            return replaced.stream().anyMatch(isSent.negate());
+            return !replaced.isEmpty() && replaced.stream().anyMatch(isSent.negate());
         }
 
         /** Moves replaced snapshots without a transfer to the stream of writes, which closes them. */

@@ -101,6 +101,7 @@ import java.util.random.RandomGenerator;
  */
 public final class Node implements Machine {
     private static final long FAR_NANOS = 3_600_000_000_000L;
+    private static final long TICK_PAUSE_NANOS = 10_000_000;
     private static final String TOO_LATE = "this node was busy or paused until the call's deadline";
     private static final long TOO_LATE_RETRY_MILLIS = 100;
 
@@ -142,6 +143,10 @@ public final class Node implements Machine {
     private long readyTerm;
     private Set<NodeId> heard = Set.of();
     private boolean isOutdated;
+    /** Whether an input has come since the last effects were taken. */
+    private boolean isInTurn;
+
+    private long tickedNanos;
     private boolean isStopping;
     private volatile NodeStatus status;
     private volatile int clientCount;
@@ -191,6 +196,7 @@ public final class Node implements Machine {
         this.self = options.self();
         this.incarnation = incarnation;
         this.now = now;
+        this.tickedNanos = now - TICK_PAUSE_NANOS;
         this.raft = raft;
         this.applier = applier;
         this.snapshots = snapshots;
@@ -267,6 +273,7 @@ public final class Node implements Machine {
     @Override
     public void step(Input input, long now) {
         this.now = now;
+        isInTurn = true;
         if (input instanceof Input.Received received) {
             receive(received.from(), received.incarnation(), received.message());
         } else if (input instanceof Input.Persisted write) {
@@ -465,6 +472,7 @@ public final class Node implements Machine {
     }
 
     private void tick(long heardUntil) {
+        tickedNanos = now;
         raft.tick(now, heardUntil);
         services.tick(now);
         clients.tick(heardUntil, now);
@@ -502,7 +510,7 @@ public final class Node implements Machine {
     @Override
     public long deadline() {
         long far = now + FAR_NANOS;
-        long first = earlier(raft.deadline(), far);
+        long first = earlier(raftDeadline(), far);
         first = services.deadline(first);
         first = earlier(first, leaderLink.deadline());
         first = earlier(first, proposer.deadline(far));
@@ -517,6 +525,14 @@ public final class Node implements Machine {
         return applier.hasNext() && !isOutdated || snapshots.isReady(now) ? now : first;
     }
 
+    /**
+     * Raft's effects need a turn, but no tick: a turn that has begun takes them anyway. They still cause a tick now and
+     * then, for the checks that have no timer of their own.
+     */
+    private long raftDeadline() {
+        return isInTurn && now - tickedNanos < TICK_PAUSE_NANOS ? raft.timerDeadline() : raft.deadline();
+    }
+
     /** Whether a leader is there that can take this node's report of its budget. */
     private boolean canReport() {
         return group.memberState() == MemberState.MEMBER && leader.isPresent() && !applier.isBehind();
@@ -529,6 +545,7 @@ public final class Node implements Machine {
     @Override
     public List<NodeEffect> effects(long now) {
         this.now = now;
+        isInTurn = false;
         services.stopIfOver(now);
         applier.beginTurn();
         boolean isMoving = true;
