@@ -57,6 +57,7 @@ public final class ClusterWire {
     private static final int STOP_REQUEST = 40;
     private static final int STOP_GRANTED = 41;
     private static final int SERVES_CLIENTS = 42;
+    private static final int LEADER_AT = 43;
     private static final int PREPARE_VIEW = 1;
     private static final int ACTIVATE_VIEW = 2;
     private static final int CHANGE_SETTING = 3;
@@ -115,6 +116,8 @@ public final class ClusterWire {
             out.u8(STOP_GRANTED).varint(m.epoch());
         } else if (message instanceof ClusterMessage.ServesClients m) {
             out.u8(SERVES_CLIENTS).varint(m.clients());
+        } else if (message instanceof ClusterMessage.LeaderAt m) {
+            out.u8(LEADER_AT).node(m.leader()).text(m.address());
         } else {
             throw new IllegalArgumentException(
                     "no encoding for " + message.getClass().getName());
@@ -151,6 +154,7 @@ public final class ClusterWire {
             case STOP_REQUEST -> new StopRequest(natural(in, "epoch"));
             case STOP_GRANTED -> new StopGranted(natural(in, "epoch"));
             case SERVES_CLIENTS -> new ClusterMessage.ServesClients(in.varint32("clients"));
+            case LEADER_AT -> new ClusterMessage.LeaderAt(in.node(), in.text());
             default -> throw in.malformed("no cluster message has the type " + type);
         };
     }

@@ -194,6 +194,9 @@ public sealed interface ClusterMessage extends Message {
         }
     }
 
+    /** Tells a member that looks for a leader the leader's address in the sender's log. Feature level 2. */
+    record LeaderAt(NodeId leader, String address) implements ClusterMessage {}
+
     /** Tells another member how many clients the sender serves. Feature level 2. */
     record ServesClients(int clients) implements ClusterMessage {}
 

@@ -355,6 +355,8 @@ public final class Node implements Machine {
                 raft.clusterTimeIs(clock.known(now));
             } else if (raftMessage instanceof RaftMessage.PreVoteRequest request && group.hasLeft(from, request)) {
                 outputs.send(from, new ClusterMessage.NotAMember(fromIncarnation));
+            } else if (raftMessage instanceof RaftMessage.PreVoteRequest && state().level() >= FeatureLevel.V2) {
+                group.pointToLeader(from);
             } else if (raftMessage instanceof RaftMessage.PreVoteResponse response && raft.commitIndex() == 0) {
                 options.settingsOfOlderFounder(response.founders()).ifPresent(raft::foundWith);
             }

@@ -47,6 +47,10 @@ public final class Group {
     private Configuration effective;
     private Configuration committed;
     private Map<NodeId, String> peers = Map.of();
+
+    /** Where another member's log has the leader; it counts until this node's log changes the group. */
+    private Map<NodeId, String> leaderHint = Map.of();
+
     private long clusterId;
     private long currentEpoch = -1;
     private long activeEpoch = -1;
@@ -109,6 +113,11 @@ public final class Group {
             leader.decide(from, fromIncarnation, ask, now).ifPresent(decision -> outputs.send(from, decision));
         } else if (message instanceof Decision decision) {
             calls.decided(decision, now);
+        } else if (message instanceof ClusterMessage.LeaderAt hint) {
+            if (raft.leader().isEmpty() && effective != null) {
+                leaderHint = Map.of(hint.leader(), hint.address());
+                tellPeers(views);
+            }
         } else {
             return false;
         }
@@ -130,6 +139,7 @@ public final class Group {
         boolean isNewlyConfirmed = isCovered && !isConfirmed;
         if (isChanged && effective != null) {
             addresses.changed(effective, raft.configuration());
+            leaderHint = Map.of();
         }
         effective = raft.configuration();
         committed = raft.committedConfiguration();
@@ -186,6 +196,7 @@ public final class Group {
         }
         next.putAll(committed.memberAddresses());
         next.putAll(effective.memberAddresses());
+        next.putAll(leaderHint);
         if (!next.equals(peers) || clusterId != raft.cluster()) {
             peers = next;
             clusterId = raft.cluster();
@@ -203,6 +214,18 @@ public final class Group {
                 && !committed.contains(from)
                 && !effective.contains(from)
                 && request.lastIndex() < raft.commitIndex();
+    }
+
+    /** Tells a member that looks for a leader where it is. If both have moved, neither has the other's address. */
+    public void pointToLeader(NodeId member) {
+        raft.leader()
+                .filter(known -> !known.equals(self) && !known.equals(member) && effective.contains(member))
+                .ifPresent(known -> {
+                    String address = effective.memberAddresses().getOrDefault(known, "");
+                    if (!address.isEmpty()) {
+                        outputs.send(member, new ClusterMessage.LeaderAt(known, address));
+                    }
+                });
     }
 
     /** Notes the address at which a node has answered. */

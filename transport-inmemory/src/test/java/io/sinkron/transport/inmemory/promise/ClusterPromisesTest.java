@@ -230,4 +230,20 @@ class ClusterPromisesTest {
                 .getMessage();
         assertTrue(refusal.contains("4321") && refusal.contains("1000"), refusal);
     }
+
+    @Test
+    void aMovedNodeFindsAMovedLeaderThroughAFollower() {
+        start();
+        three.host(2).crash(false);
+        three.host(0).crash(false);
+        three.machine(0).moveTo("n1@2");
+        three.machine(0).start();
+        three.pass(Duration.ofSeconds(5));
+        three.run(0, () -> cluster(0).transferLeadership("n1"));
+        three.machine(2).moveTo("n3@2");
+        three.machine(2).start();
+        three.pass(Duration.ofSeconds(5));
+        assertEquals(0, three.leader());
+        assertTrue(cluster(2).isReady());
+    }
 }
