@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.URI;
 import java.net.URLEncoder;
+import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -35,10 +36,11 @@ final class ApiClient {
     /** How long a node has beyond what a call waits for. */
     static final Duration PATIENCE = Duration.ofSeconds(15);
 
-    private final HttpClient http;
+    private final Optional<SSLContext> tls;
     private final Optional<String> token;
     private final List<String> urls;
     private volatile int answeredLast;
+    private HttpClient http;
 
     /**
      * @param urls of the nodes, at least one, without a slash at their ends
@@ -48,10 +50,7 @@ final class ApiClient {
     ApiClient(List<String> urls, Optional<String> token, Optional<SSLContext> tls) {
         this.urls = List.copyOf(urls);
         this.token = token;
-        HttpClient.Builder builder =
-                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT);
-        tls.ifPresent(builder::sslContext);
-        this.http = builder.build();
+        this.tls = tls;
     }
 
     /** A body to be filled. */
@@ -95,8 +94,9 @@ final class ApiClient {
     /** Returns the body of a GET as it arrives; the caller closes it. Fails as {@link #call} does. */
     InputStream download(String path, Duration wait) {
         return atAnyNode(url -> reach(url, () -> {
-            HttpResponse<InputStream> response = http.send(
-                    request(url + path, PATIENCE.plus(wait)).build(), HttpResponse.BodyHandlers.ofInputStream());
+            HttpResponse<InputStream> response = http().send(
+                            request(url + path, PATIENCE.plus(wait)).build(),
+                            HttpResponse.BodyHandlers.ofInputStream());
             if (response.statusCode() == 200) {
                 return response.body();
             }
@@ -129,13 +129,41 @@ final class ApiClient {
     }
 
     /**
-     * Calls one node, once.
+     * Returns a connection of the caller's own, which is not open yet.
      *
      * @param node counted from 0, around and around
-     * @throws CommandFailure as above
      */
-    JsonNode callAt(int node, String method, String path, JsonNode body, Duration patience) {
-        return ask(urls.get(node % urls.size()), method, path, body, newKey(), patience);
+    HttpConnection connection(int node) {
+        return new HttpConnection(URI.create(urls.get(node % urls.size())), tls);
+    }
+
+    /** Calls the node of a connection, and no other. Fails as {@link #call} does. */
+    JsonNode callOver(HttpConnection connection, String method, String path, byte[] body, Duration patience) {
+        String url = connection.url().toString();
+        String fields = token.map(value -> "Authorization: Bearer " + value + "\r\n")
+                        .orElse("") + "Idempotency-Key: " + newKey() + "\r\n";
+        HttpConnection.Answer answer = reach(url, () -> connection.exchange(method, path, fields, body, patience));
+        return answer(url, answer.status(), answer.body());
+    }
+
+    /** Fails as {@link #call} does, unless a node is ready. */
+    void requireReadyNode() {
+        atAnyNode(url -> reach(url, () -> {
+            try (HttpConnection connection = connection(urls.indexOf(url))) {
+                return callOver(connection, "GET", "/health/ready", new byte[0], PATIENCE);
+            }
+        }));
+    }
+
+    /** Returns the JDK's client. It is built at its first use, because that loads all of TLS. */
+    private synchronized HttpClient http() {
+        if (http == null) {
+            HttpClient.Builder builder =
+                    HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT);
+            tls.ifPresent(builder::sslContext);
+            http = builder.build();
+        }
+        return http;
     }
 
     private JsonNode ask(String url, String method, String path, JsonNode body, String key, Duration patience) {
@@ -147,7 +175,7 @@ final class ApiClient {
                                 ? HttpRequest.BodyPublishers.noBody()
                                 : HttpRequest.BodyPublishers.ofString(body.toString()))
                 .build();
-        HttpResponse<String> response = reach(url, () -> http.send(request, HttpResponse.BodyHandlers.ofString()));
+        HttpResponse<String> response = reach(url, () -> http().send(request, HttpResponse.BodyHandlers.ofString()));
         return answer(url, response.statusCode(), response.body());
     }
 
@@ -173,7 +201,7 @@ final class ApiClient {
     }
 
     private static String reason(IOException failure) {
-        if (failure instanceof ConnectException) {
+        if (failure instanceof ConnectException || failure instanceof UnknownHostException) {
             return "nothing listens there, or the name is unknown";
         }
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
@@ -185,7 +213,7 @@ final class ApiClient {
             }
         }
         String message = String.valueOf(failure.getMessage());
-        if (message.contains("plaintext connection")) {
+        if (message.contains("plaintext connection") || message.contains("unrecognized SSL message")) {
             return "it speaks no TLS; use http://";
         }
         if (message.contains("received no bytes")) {

@@ -1,8 +1,8 @@
 package io.sinkron.examples.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.sinkron.examples.cli.LoadReport.Second;
+import io.sinkron.examples.json.JsonWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -55,6 +56,11 @@ final class LoadCommand implements Callable<Integer> {
     private static final long KEEPALIVE_NANOS = TimeUnit.SECONDS.toNanos(SESSION_TTL_MILLIS / 4 / 1_000);
     private static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final String BODY = "x".repeat(100);
+    private static final byte[] NOTHING = {};
+    private static final byte[] SESSION = JsonWriter.object(w -> w.integer("ttl_ms", SESSION_TTL_MILLIS));
+    private static final byte[] VALUE = JsonWriter.object(w -> w.text("value", BODY));
+    private static final byte[] MESSAGE =
+            JsonWriter.object(w -> w.objects("messages", List.of(BODY), (message, body) -> message.text("body", body)));
 
     private final Streams streams;
 
@@ -123,18 +129,20 @@ final class LoadCommand implements Callable<Integer> {
         check("--seconds", seconds, MAX_SECONDS);
         check("--connections", connections, MAX_CONNECTIONS);
         ApiClient api = client.client();
-        api.call("GET", "/health/ready", null);
+        api.requireReadyNode();
         for (Service service : Service.values()) {
             recorders.put(service, new Recorder(TimeUnit.MINUTES.toNanos(10), 3));
         }
-        long startNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(100);
+        CompletableFuture<Long> startNanos = new CompletableFuture<>();
+        CountDownLatch connecting = new CountDownLatch(connections);
         CountDownLatch running = new CountDownLatch(connections);
         for (int i = 0; i < connections; i++) {
-            Worker worker = new Worker(api, i, startNanos);
+            Worker worker = new Worker(api, i);
             Thread thread = new Thread(
                     () -> {
                         try {
-                            worker.run();
+                            worker.connect(connecting);
+                            worker.run(startNanos.join());
                         } finally {
                             running.countDown();
                         }
@@ -143,6 +151,9 @@ final class LoadCommand implements Callable<Integer> {
             thread.setDaemon(true);
             thread.start();
         }
+        // The clock starts after the handshakes, which are no part of a request's latency.
+        connecting.await();
+        startNanos.complete(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(100));
         LoadReport result = watch(running);
         result.print(streams.out(), errors());
         if (report != null) {
@@ -181,10 +192,10 @@ final class LoadCommand implements Callable<Integer> {
     }
 
     /** Sends one request after the other. Each connection has a session of its own, and takes and releases, sends, receives and acknowledges in turn. */
-    private final class Worker implements Runnable {
+    private final class Worker {
         private final ApiClient api;
         private final int node;
-        private final long startNanos;
+        private final HttpConnection connection;
         private final SplittableRandom random;
         private String session = "";
         private long keptNanos;
@@ -193,15 +204,24 @@ final class LoadCommand implements Callable<Integer> {
         private String queue = "";
         private final List<String> receipts = new ArrayList<>();
 
-        Worker(ApiClient api, int number, long startNanos) {
+        Worker(ApiClient api, int number) {
             this.api = api;
             this.node = number;
-            this.startNanos = startNanos;
+            this.connection = api.connection(number);
             this.random = new SplittableRandom(number);
         }
 
-        @Override
-        public void run() {
+        void connect(CountDownLatch connecting) {
+            try {
+                connection.open();
+            } catch (IOException unreachable) {
+                // Each request tries again, and counts its failure.
+            } finally {
+                connecting.countDown();
+            }
+        }
+
+        void run(long startNanos) {
             long count = (long) rate * seconds;
             for (long i = next.getAndIncrement(); i < count; i = next.getAndIncrement()) {
                 // Not i * nanos a request: that would round the rate.
@@ -220,12 +240,12 @@ final class LoadCommand implements Callable<Integer> {
                     forget(service);
                 }
             }
-            if (!session.isEmpty()) {
-                try {
-                    call("DELETE", "/sessions/" + session, null);
-                } catch (CommandFailure gone) {
-                    session = "";
+            try (connection) {
+                if (!session.isEmpty()) {
+                    call("DELETE", "/sessions/" + session, NOTHING);
                 }
+            } catch (CommandFailure | IOException gone) {
+                session = "";
             }
         }
 
@@ -239,8 +259,8 @@ final class LoadCommand implements Callable<Integer> {
             }
         }
 
-        private JsonNode call(String method, String path, JsonNode body) {
-            return api.callAt(node, method, path, body, PATIENCE);
+        private JsonNode call(String method, String path, byte[] body) {
+            return api.callOver(connection, method, path, body, PATIENCE);
         }
 
         private void send(Service service) {
@@ -254,20 +274,18 @@ final class LoadCommand implements Callable<Integer> {
         private void sendLock() {
             long now = System.nanoTime();
             if (session.isEmpty()) {
-                session = call("POST", "/sessions", ApiClient.body().put("ttl_ms", SESSION_TTL_MILLIS))
-                        .path("session")
-                        .asText();
+                session = call("POST", "/sessions", SESSION).path("session").asText();
                 keptNanos = now;
             } else if (now - keptNanos > KEEPALIVE_NANOS) {
-                call("POST", "/sessions/" + session + "/keepalive", null);
+                call("POST", "/sessions/" + session + "/keepalive", NOTHING);
                 keptNanos = now;
             }
-            ObjectNode body = ApiClient.body().put("session", session);
             if (lock.isEmpty()) {
                 // A lock stays held until this connection's next lock request. At a low rate that takes seconds, and
                 // another connection that waited for the same lock would measure this program instead of the server.
                 String name = "load-" + node + "-" + random.nextInt(NAMES);
-                body.put("mode", "exclusive").put("wait_ms", WAIT_MILLIS);
+                byte[] body = JsonWriter.object(w ->
+                        w.text("session", session).text("mode", "exclusive").integer("wait_ms", WAIT_MILLIS));
                 token = call("POST", "/locks/" + name + "/acquire", body)
                         .path("token")
                         .asLong();
@@ -275,27 +293,24 @@ final class LoadCommand implements Callable<Integer> {
             } else {
                 String held = lock;
                 lock = "";
-                call("POST", "/locks/" + held + "/release", body.put("token", token));
+                byte[] body = JsonWriter.object(w -> w.text("session", session).integer("token", token));
+                call("POST", "/locks/" + held + "/release", body);
             }
         }
 
         private void sendQueue() {
             if (queue.isEmpty()) {
                 String chosen = "/queues/load-" + random.nextInt(QUEUES);
-                ObjectNode body = ApiClient.body();
-                body.putArray("messages").addObject().put("body", BODY);
-                call("POST", chosen + "/enqueue", body);
+                call("POST", chosen + "/enqueue", MESSAGE);
                 queue = chosen;
             } else if (receipts.isEmpty()) {
-                call("POST", queue + "/dequeue", null)
+                call("POST", queue + "/dequeue", NOTHING)
                         .path("messages")
                         .forEach(message -> receipts.add(message.path("receipt").asText()));
                 // Another connection may have taken the message, and left its own.
                 queue = receipts.isEmpty() ? "" : queue;
             } else {
-                ObjectNode body = ApiClient.body();
-                receipts.forEach(body.putArray("receipts")::add);
-                call("POST", queue + "/ack", body);
+                call("POST", queue + "/ack", JsonWriter.object(w -> w.texts("receipts", receipts)));
                 queue = "";
                 receipts.clear();
             }
@@ -304,10 +319,10 @@ final class LoadCommand implements Callable<Integer> {
         private void sendCache() {
             String path = "/cache/load-" + random.nextInt(NAMES);
             if (random.nextInt(READS_A_WRITE) == 0) {
-                call("POST", path, ApiClient.body().put("value", BODY));
+                call("POST", path, VALUE);
             } else {
                 try {
-                    call("GET", path, null);
+                    call("GET", path, NOTHING);
                 } catch (CommandFailure.Refused absent) {
                     if (!absent.code().equals("no-such-key")) {
                         throw absent;

@@ -242,6 +242,27 @@ class SecurityTest {
     }
 
     @Test
+    void loadSendsItsTokenAndChecksTheCertificate() throws Exception {
+        String token = "--token-file=" + Files.writeString(directory.resolve("load-token"), "writer");
+        String authority = "--tls-ca=" + directory.resolve("node.crt");
+        int port = NODES.get(0).http().port();
+        assertLoadSays("no errors", "--url=https://127.0.0.1:" + port, token, authority);
+        assertLoadSays("not signed by a trusted authority", "--url=https://127.0.0.1:" + port, token);
+        assertLoadSays("matching localhost", "--url=https://localhost:" + port, token, authority);
+        assertLoadSays("cannot reach", "--url=http://127.0.0.1:" + port, token);
+    }
+
+    private static void assertLoadSays(String expected, String... options) {
+        List<String> command = new ArrayList<>(List.of("load", "--rate=3", "--seconds=1", "--connections=1"));
+        command.addAll(List.of(options));
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        PrintStream printer = new PrintStream(out, true, StandardCharsets.UTF_8);
+        Cli.run(command.toArray(String[]::new), Map.of(), printer, printer);
+        String said = out.toString(StandardCharsets.UTF_8);
+        assertTrue(said.contains(expected), said);
+    }
+
+    @Test
     void aBadTokenFileIsExplainedWithoutItsTokens() throws Exception {
         Path bad = Files.writeString(directory.resolve("bad"), "good read\nsecret root\n");
         StartException e =
