@@ -26,6 +26,8 @@ public final class Main {
             Security.setProperty("networkaddress.cache.ttl", "1");
             Security.setProperty("networkaddress.cache.negative.ttl", "1");
         }
+        // Netty would load the flight recorder at every start, and generate a class for each event of its allocator.
+        System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
         // Set before anything logs: servers log at INFO, client commands only warnings.
         System.setProperty(
                 "sinkron.log.level", arguments.length > 0 && arguments[0].equals("server") ? "INFO" : "WARN");

@@ -32,7 +32,9 @@ public final class Cli {
      */
     public static int run(String[] arguments, Map<String, String> environment, PrintStream out, PrintStream err) {
         Streams streams = new Streams(out, err, System.in);
-        CommandLine line = commands(streams);
+        // Picocli builds each command by reflection, and a server should not wait for thirty others.
+        boolean isServer = arguments.length > 0 && arguments[0].equals("server");
+        CommandLine line = isServer ? serverAlone(streams) : commands(streams);
         line.setOut(new PrintWriter(out, true, StandardCharsets.UTF_8));
         // Texts arrive as they were given: picocli would put the file "x" in place of "@x".
         line.setExpandAtFiles(false);
@@ -42,7 +44,7 @@ public final class Cli {
         OptionSources sources;
         try {
             LogLevel.apply(line, environment);
-            sources = OptionSources.of(line, arguments, environment);
+            sources = OptionSources.of(line, () -> commands(streams), arguments, environment);
         } catch (ParameterException wrong) {
             complain.accept(RedisUri.withoutPasswords(wrong.getMessage(), arguments));
             return CommandLine.ExitCode.USAGE;
@@ -73,10 +75,13 @@ public final class Cli {
         return status;
     }
 
+    private static CommandLine serverAlone(Streams streams) {
+        return new CommandLine(new RootCommand()).addSubcommand(new ServerCommand(streams));
+    }
+
     /** Returns all commands with their options. */
     static CommandLine commands(Streams streams) {
-        CommandLine line = new CommandLine(new RootCommand());
-        line.addSubcommand(new ServerCommand(streams));
+        CommandLine line = serverAlone(streams);
         line.addSubcommand(new DemoCommand(streams));
         line.addSubcommand(new LoadCommand(streams));
         line.addSubcommand(new MigrateCommand(streams));

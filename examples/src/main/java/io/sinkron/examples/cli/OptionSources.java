@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -42,6 +43,12 @@ final class OptionSources implements IDefaultValueProvider {
 
     /** @throws ParameterException if the file can't be read or has an unknown key */
     static OptionSources of(CommandLine line, String[] arguments, Map<String, String> environment) {
+        return of(line, () -> line, arguments, environment);
+    }
+
+    /** Does the same for a line that lacks commands. {@code allCommands} is asked only if the line doesn't know a key. */
+    static OptionSources of(
+            CommandLine line, Supplier<CommandLine> allCommands, String[] arguments, Map<String, String> environment) {
         Map<String, Setting> file;
         String path = configPath(arguments, environment);
         try {
@@ -51,6 +58,9 @@ final class OptionSources implements IDefaultValueProvider {
         }
         TreeSet<String> known = new TreeSet<>();
         collectNames(line, known);
+        if (!known.containsAll(file.keySet())) {
+            collectNames(allCommands.get(), known);
+        }
         file.forEach((key, setting) -> {
             if (!known.contains(key)) {
                 // A line that is no option at all may be a secret.

@@ -105,6 +105,12 @@ class OptionSourcesTest {
     }
 
     @Test
+    void aServersFileMayHaveTheOptionsOfOtherCommands() throws IOException {
+        assertEquals(0, run(Map.of(), "server", "--config", file("url=http://h:1"), "--help"));
+        assertEquals(2, run(Map.of(), "server", "--config", file("uri=http://h:1"), "--help"));
+    }
+
+    @Test
     void helpIsNoError() {
         assertEquals(0, run(Map.of(), "server", "--help"));
         assertTrue(out.toString(StandardCharsets.UTF_8).contains("--data-dir"));
