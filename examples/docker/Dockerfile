@@ -12,6 +12,9 @@ RUN groupadd --system --gid 10001 sinkron \
  && useradd --system --uid 10001 --gid sinkron --home-dir /var/lib/sinkron --shell /usr/sbin/nologin sinkron \
  && install -d -o sinkron -g sinkron -m 0750 /var/lib/sinkron
 COPY --from=build --chown=root:root /source/examples/target/sinkron.jar /opt/sinkron/sinkron.jar
+COPY --from=build --chown=root:root /source/examples/target/sinkron /opt/sinkron/sinkron
+# The class-data archive fits only the JVM and the jar that made it, so this stage makes it.
+RUN chmod 755 /opt/sinkron/sinkron && /opt/sinkron/sinkron prepare
 USER 10001:10001
 WORKDIR /var/lib/sinkron
 VOLUME /var/lib/sinkron
@@ -19,10 +22,10 @@ ENV SINKRON_DATA_DIR=/var/lib/sinkron/data \
     SINKRON_HTTP=0.0.0.0:8081
 # 7401: the nodes among themselves. 8081: the HTTP API.
 EXPOSE 7401 8081
-# The exec form makes java process 1: it gets SIGTERM itself and drains.
+# The exec form and the launcher's exec make java process 1: it gets SIGTERM itself and drains.
 STOPSIGNAL SIGTERM
 # The shell's own sockets, so that the image needs no HTTP client and no second JVM starts every few seconds.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=3 \
     CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/8081 && printf 'GET /health/ready HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' >&3 && head -n 1 <&3 | grep -q ' 200 '"]
-ENTRYPOINT ["java", "-XX:MaxRAMPercentage=70", "-XX:+ExitOnOutOfMemoryError", "-jar", "/opt/sinkron/sinkron.jar"]
+ENTRYPOINT ["/opt/sinkron/sinkron", "-XX:MaxRAMPercentage=70", "-XX:+ExitOnOutOfMemoryError"]
 CMD ["server"]

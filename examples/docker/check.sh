@@ -1,16 +1,17 @@
 #!/bin/bash
 # Checks the image and the files around it without a container engine. From the repository's root, after "mvn package":
 #   examples/docker/check.sh
-# Runs the image's last stage in a folder: the same jar, variables, health check and signal. Uses promtool, and npx for two linters, where they are installed.
+# Runs the image's last stage in a folder: the same jar, launcher, variables, health check and signal. Uses promtool, and npx for two linters, where they are installed.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-jar=$here/../target/sinkron.jar
 folder=$(mktemp -d)
 trap 'kill "${node:-}" 2>/dev/null || true; rm -rf "$folder"' EXIT
 
 echo "== the image's steps in $folder"
+cp "$here/../target/sinkron" "$here/../target/sinkron.jar" "$folder"
+"$folder/sinkron" prepare
 export SINKRON_DATA_DIR=$folder/data SINKRON_HTTP=127.0.0.1:18181 SINKRON_ID=n1 SINKRON_PEERS=n1=127.0.0.1:17401
-mapfile -t entry < <(sed -n 's/^ENTRYPOINT //p' "$here/Dockerfile" | tr -d '[]" ' | tr ',' '\n' | sed "s|/opt/sinkron/sinkron.jar|$jar|")
+mapfile -t entry < <(sed -n 's/^ENTRYPOINT //p' "$here/Dockerfile" | tr -d '[]" ' | tr ',' '\n' | sed "s|/opt/sinkron|$folder|")
 "${entry[@]}" server > "$folder/log" 2>&1 &
 node=$!
 health=$(sed -n 's/^ *CMD \["bash", "-c", "\(.*\)"\]$/\1/p' "$here/Dockerfile" | sed 's|\\\\|\\|g; s|/8081|/18181|')

@@ -73,6 +73,11 @@ public final class Program implements AutoCloseable {
                 "-XX:+UseSerialGC"));
         command.addAll(code);
         command.addAll(List.of(arguments));
+        return startCommand(command, environment);
+    }
+
+    /** Starts a whole command line, such as one of the launcher. */
+    public static Program startCommand(List<String> command, Map<String, String> environment) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().keySet().removeIf(name -> name.startsWith("SINKRON_") || name.startsWith("JAVA_TOOL"));
         builder.environment().putAll(environment);
