@@ -102,6 +102,7 @@ public final class Report {
     private void run(Optional<Path> release, String givenRedis, Path directory)
             throws IOException, InterruptedException {
         describe();
+        part(Launches.NAME, Launches.TITLE, () -> Launches.measure(isShort));
         part(FailOver.NAME, FailOver.TITLE, () -> FailOver.measure(isShort ? 3 : 9));
         part(IdleServers.NAME, IdleServers.TITLE, () -> IdleServers.measure(release, isShort ? 4_000 : 30_000));
         part(IdleClients.NAME, IdleClients.TITLE, () -> IdleClients.measure(isShort ? 10_000 : 30_000, LOG));
