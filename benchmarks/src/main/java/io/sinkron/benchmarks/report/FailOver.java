@@ -39,7 +39,7 @@ final class FailOver {
     /** Returns the mark for the median of an odd number of kills. */
     static List<Mark> measure(int kills) throws IOException, InterruptedException {
         double[] micros = new double[kills];
-        try (Servers servers = new Servers(List.of(Servers.LAUNCHER.toString()))) {
+        try (Servers servers = new Servers(Servers.launcher())) {
             FailOver failOver = new FailOver(servers);
             for (int i = 0; i < kills; i++) {
                 servers.startAll();

@@ -76,6 +76,7 @@ final class IdleClients {
             clients.add(client());
             if (clients.size() % BATCH == 0) {
                 clients.forEach(client -> client.awaitReady(PATIENCE));
+                System.out.printf(Locale.ROOT, "  %,d clients are ready%n", clients.size());
             }
         }
         Use connected = measure("connected", SPREAD_MILLIS, clients);

@@ -41,7 +41,7 @@ final class IdleServers {
             programs.add(Servers.plain(release.get()));
         }
         programs.add(Servers.plain(Servers.JAR));
-        programs.add(List.of(Servers.LAUNCHER.toString()));
+        programs.add(Servers.launcher());
         List<Servers> clusters = new ArrayList<>();
         List<Figure> figures;
         try {

@@ -26,8 +26,7 @@ final class Launches {
 
     /** Returns the rows for the start, for the first seconds, and for warm servers. */
     static List<Mark> measure(boolean isShort) throws IOException, InterruptedException {
-        List<String> launcher =
-                List.of("env", "JAVA_HOME=" + System.getProperty("java.home"), Servers.LAUNCHER.toString());
+        List<String> launcher = Servers.launcher();
         prepare(launcher);
         Side ours = new Side(launcher);
         Side plain = new Side(Servers.plain(Servers.JAR));

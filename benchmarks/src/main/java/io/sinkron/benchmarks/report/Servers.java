@@ -55,6 +55,11 @@ final class Servers implements AutoCloseable {
         return List.of(Worker.JAVA, "-jar", jar.toRealPath().toString());
     }
 
+    /** Returns the launcher as a program, with the JVM of {@link #plain}. */
+    static List<String> launcher() {
+        return List.of("env", "JAVA_HOME=" + System.getProperty("java.home"), LAUNCHER.toString());
+    }
+
     private static String id(int node) {
         return "n" + (node + 1);
     }
