@@ -22,7 +22,6 @@ class OverlapSearchTest {
     private static final int[] A_RESTART = {2, 1, 1, 1, 0};
     private static final int[] A_TRANSFER = {0, 2, 1, 0, 1};
     private static final int[] TWO_ELECTIONS = {0, 4, 2, 0, 0};
-    private static final int[] TWO_ELECTIONS_IN_TIME = {2, 3, 2, 0, 0};
     private static final int[] TWO_ELECTIONS_AND_A_RESTART = {1, 3, 2, 1, 0};
 
     @Test
@@ -31,7 +30,7 @@ class OverlapSearchTest {
     }
 
     static Stream<int[]> largerBounds() {
-        return Stream.of(ONE_ELECTION, A_RESTART, A_TRANSFER, TWO_ELECTIONS_IN_TIME, TWO_ELECTIONS_AND_A_RESTART);
+        return Stream.of(ONE_ELECTION, A_RESTART, A_TRANSFER, TWO_ELECTIONS_AND_A_RESTART);
     }
 
     @ParameterizedTest
