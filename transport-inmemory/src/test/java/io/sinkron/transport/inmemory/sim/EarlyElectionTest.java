@@ -2,7 +2,6 @@ package io.sinkron.transport.inmemory.sim;
 
 import static io.sinkron.transport.inmemory.sim.SimulatedNodes.assertBetween;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -28,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EarlyElectionTest {
     private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(500);
     private static final Duration HEARTBEAT = Duration.ofMillis(100);
+    private static final Duration LEASE = Duration.ofSeconds(1);
     private static final Duration TIME_TO_LIVE = Duration.ofSeconds(2);
     private static final Duration LONG = Duration.ofSeconds(30);
 
@@ -140,11 +140,16 @@ class EarlyElectionTest {
     @Test
     void aDeposedLeaderLeavesTheViewOnlyAfterTheLeasesThatItStillGranted() {
         start(new SimulatedNodes(Memory.REPLICATED));
+        Duration deposed = nodes.now();
         deposeUnnoticed();
         nodes.pass(HEARTBEAT);
         assertNotEquals(status(leader).term(), status(follower).term());
         nodes.until(() -> status(follower).view().member(id(leader)).isEmpty());
-        assertFalse(nodes.node(leader).cluster().isReady(), "an excluded node has a lease");
+        Duration promisesAndLease = ELECTION_TIMEOUT.plus(LEASE);
+        assertBetween(
+                promisesAndLease.minus(HEARTBEAT),
+                promisesAndLease.plus(HEARTBEAT.multipliedBy(2)),
+                nodes.now().minus(deposed));
     }
 
     @Test
