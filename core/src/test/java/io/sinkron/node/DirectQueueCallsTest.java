@@ -14,6 +14,8 @@ import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueMessage;
 import io.sinkron.machine.queue.QueueRequest;
 import io.sinkron.machine.raft.RaftMessage;
+import io.sinkron.machine.raft.RaftOptions;
+import io.sinkron.node.state.SnapshotResult;
 import io.sinkron.queue.MessageState;
 import io.sinkron.spi.Message;
 import io.sinkron.spi.NewMessage;
@@ -393,7 +395,7 @@ class DirectQueueCallsTest {
 
     @Test
     void aNodeThatSkipsItsCommandByASnapshotGetsTheBodies() {
-        startUnawaited(options -> NodeSnapshotTest.small(options, 1 << 20));
+        startUnawaited(DirectQueueCallsTest::withShortLog);
         ask(caller, send("a"));
         ask(caller, otherQueue, send("b"));
         long first = begin(caller, queue, RECEIVE);
@@ -411,10 +413,15 @@ class DirectQueueCallsTest {
 
     @Test
     void anOwnerThatSkipsASendByASnapshotWakesItsConsumer() {
-        startUnawaited(options -> NodeSnapshotTest.small(options, 1 << 20));
+        startUnawaited(DirectQueueCallsTest::withShortLog);
         long waiting = call(leader, WAIT);
         skipBySnapshot(owner, caller, () -> ask(caller, send("m")));
         assertEquals("m", body(only(answer(waiting))));
+    }
+
+    /** The leader keeps no log for followers, so they need a snapshot before they have left the view. */
+    private static NodeOptions withShortLog(NodeOptions options) {
+        return NodeSnapshotTest.small(options, 1 << 20, RaftOptions.DEFAULT.withHeldLog(0));
     }
 
     /** Cuts a node off during a step, until the leader's log is too short for it, and lets it catch up. */
@@ -426,12 +433,10 @@ class DirectQueueCallsTest {
         }
         group.work(leader);
         group.heal(behind);
-        for (int i = 0; i < 200; i++) {
+        for (int i = 0; i < 200 && group.tasks(behind).isEmpty(); i++) {
             group.advance(5 * MILLI);
-            while (!group.tasks(behind).isEmpty()) {
-                group.work(behind);
-            }
         }
-        assertFalse(group.saved(behind).isEmpty(), "a snapshot was installed");
+        assertInstanceOf(SnapshotResult.Restored.class, group.work(behind));
+        group.advance(200 * MILLI);
     }
 }

@@ -44,6 +44,10 @@ class NodeSnapshotTest {
     private int keys = 10;
 
     static NodeOptions small(NodeOptions options, long maxLogBytes) {
+        return small(options, maxLogBytes, RaftOptions.DEFAULT);
+    }
+
+    static NodeOptions small(NodeOptions options, long maxLogBytes, RaftOptions raft) {
         NodeLimits base = options.limits();
         return new NodeOptions(
                 options.self(),
@@ -57,7 +61,7 @@ class NodeSnapshotTest {
                 base.withMaxCommandBytes(10_000)
                         .withSnapshotAfterBytes(SNAPSHOT_AFTER_BYTES)
                         .withMaxLogBytes(maxLogBytes),
-                RaftOptions.DEFAULT.withBounds(20_000, 10, 1 << 20).withSnapshots(1 << 20, 8, 0, 0),
+                raft.withBounds(20_000, 10, 1 << 20).withSnapshots(1 << 20, 8, 0, 0),
                 options.lease(),
                 options.locks(),
                 options.queues(),
