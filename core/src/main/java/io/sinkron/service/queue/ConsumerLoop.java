@@ -154,10 +154,11 @@ final class ConsumerLoop<T> implements QueueConsumer {
                 unwanted.clear();
                 returning++;
             }
-            // The acknowledgement and the next receive then reach the store in one call, each with a full batch.
-            isGathering = first != null && suspect == null && window.takesAMoment(waiting.size());
-            wanted = isGathering ? 0 : wanted(now);
+            boolean hasWork = first != null && suspect == null;
+            wanted = hasWork && window.isTooEarly(waiting.size(), settlements.roundTripNanos()) ? 0 : wanted(now);
             isAsking |= wanted > 0;
+            // Acknowledgements leave with the next receive, so that both are one call to the store.
+            isGathering = hasWork && wanted == 0 && !settlements.blocksAGroup();
             isOvertaking &= wanted == 0;
             current = session;
             hasEnded = isClosed && threads.isEmpty() && isSettled();

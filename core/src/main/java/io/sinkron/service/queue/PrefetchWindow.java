@@ -16,9 +16,6 @@ final class PrefetchWindow {
     /** A longer run counts as this, so that a single one closes the window only briefly. */
     private static final long LONGEST_SAMPLE_NANOS = 2 * HeldMessage.HOLD_NANOS;
 
-    /** Much less than a round trip. */
-    private static final long MOMENT_NANOS = 1_000_000;
-
     /** A new sample has this part of the weight in an average. */
     private static final int SAMPLE_PART = 8;
 
@@ -65,9 +62,12 @@ final class PrefetchWindow {
         return handlerNanos != 0 && handlerNanos <= TARGET_NANOS;
     }
 
-    /** Whether one handler would be through with this many messages in a moment. */
-    boolean takesAMoment(int messages) {
-        return handlerNanos != 0 && messages * handlerNanos <= MOMENT_NANOS;
+    /**
+     * Whether a receive should wait until these messages have begun. A receive beside them gets half a window for its
+     * round trip, and one after them a whole window. That is more per second if they take less than half a round trip.
+     */
+    boolean isTooEarly(int waiting, long roundTripNanos) {
+        return handlerNanos != 0 && waiting * handlerNanos <= roundTripNanos / 2;
     }
 
     /** Returns the window's size for this many handlers that make progress. */

@@ -38,6 +38,8 @@ final class Settlements {
     private final List<HeldMessage<?>> handled = new ArrayList<>();
 
     private boolean isAcknowledging;
+    private boolean blocksAGroup;
+    private long roundTripNanos;
     private int openCount;
     private long openBytes;
 
@@ -64,6 +66,17 @@ final class Settlements {
     synchronized void handled(HeldMessage<?> message) {
         count(List.of(message), 1);
         handled.add(message);
+        blocksAGroup |= message.message().group().isPresent();
+    }
+
+    /** Whether the next message of a group may wait for the next {@link #acknowledge}. */
+    synchronized boolean blocksAGroup() {
+        return blocksAGroup;
+    }
+
+    /** Returns how long the last acknowledgement took; 0 before the first. */
+    synchronized long roundTripNanos() {
+        return roundTripNanos;
     }
 
     /** Removes the handled messages from the queue, unless an acknowledgement is under way. */
@@ -77,10 +90,13 @@ final class Settlements {
             List<HeldMessage<?>> first = handled.subList(0, Math.min(MAX_BATCH, handled.size()));
             batch = List.copyOf(first);
             first.clear();
+            blocksAGroup &= !handled.isEmpty();
         }
+        long sentNanos = platform.nanos();
         send(new QueueOp.Ack(receipts(batch)), batch, false, () -> {
             synchronized (this) {
                 isAcknowledging = false;
+                roundTripNanos = platform.nanos() - sentNanos;
             }
         });
     }

@@ -54,6 +54,9 @@ class ConsumersTest {
     private static final ConsumerOptions DEFAULTS = ConsumerOptions.defaults();
     private static final long FOR_GOOD = Duration.ofDays(1).toMillis();
 
+    /** After this time of a script, the simulation's own probes and changes of the view write no entry. */
+    private static final long SETTLING_MILLIS = 2_000;
+
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.sinkron.service");
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
     private final Script script = new Script();
@@ -266,6 +269,80 @@ class ConsumersTest {
             jobs().send(Message.of("in time").timeToLive(Duration.ofSeconds(1)));
             sleep(1_000);
             assertEquals(List.of("slow", "last", "in time"), begun.subList(50, begun.size()));
+        });
+    }
+
+    // Round trips
+
+    /** Far from the leader, quick messages come in full windows of 513. Those of 1 ms come in half windows of 24. */
+    @ParameterizedTest
+    @CsvSource({"5, 25000, 2000, 4", "1000, 0, 500, 24"})
+    void anAcknowledgementAndTheNextReceiveAreOneEntry(int handlerMicros, int linkMicros, int messages, int most) {
+        nodes = 3;
+        play(() -> {
+            sleep(SETTLING_MILLIS);
+            for (SimulatedNode from : script.nodes()) {
+                for (SimulatedNode to : script.nodes()) {
+                    script.clients().world().network().slow(from.id(), to.id(), linkMicros * 1_000L);
+                }
+            }
+            queueAt(1).subscribe(job -> {
+                note(job);
+                process(1).sleep(Duration.ofNanos(handlerMicros * 1_000L));
+            });
+            jobs().sendAll(numbered(100));
+            sleep(500);
+            node(0).queues().pause(JOBS);
+            for (int sent = 0; sent < messages; sent += 500) {
+                jobs().sendAll(numbered(500));
+            }
+            node(0).queues().resume(JOBS);
+            long before = entries();
+            sleep(700);
+            assertTrue(entries() - before <= most, (entries() - before) + " entries");
+            assertEquals(100 + messages, jobs().stats().acked());
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aWaitingHandlerBeginsWithTheEntryOfTheSend(int worker) {
+        nodes = 3;
+        play(() -> {
+            sleep(SETTLING_MILLIS);
+            List<Long> entriesAtTheBeginning = new ArrayList<>();
+            queueAt(worker).subscribe(job -> entriesAtTheBeginning.add(entries()));
+            for (String first : List.of("shows that the handler is fast", "shows that it waits")) {
+                jobs().send(first);
+                sleep(50);
+            }
+            for (int sender = 0; sender < nodes; sender++) {
+                entriesAtTheBeginning.clear();
+                long before = entries();
+                queueAt(sender).send("job");
+                sleep(50);
+                assertEquals(List.of(before + 1), entriesAtTheBeginning);
+                assertEquals(before + 2, entries(), "the acknowledgement; the empty receive has none");
+            }
+        });
+    }
+
+    @Test
+    void theNextMessageOfAGroupDoesNotWaitForTheNextReceive() {
+        play(() -> {
+            jobs().subscribe(job -> {
+                note(job);
+                sleep(1);
+            });
+            jobs().sendAll(numbered(20));
+            sleep(200);
+            List<Message<String>> all = new ArrayList<>(numbered(100));
+            all.addAll(
+                    0,
+                    List.of(Message.of("first").group("g"), Message.of("second").group("g")));
+            jobs().sendAll(all);
+            await(100, () -> begun.size() == 30);
+            assertEquals("second", receiveOne().value());
         });
     }
 
@@ -630,6 +707,14 @@ class ConsumersTest {
     private QueueStats statsAcrossCrashes() {
         return jobs().statsAsync(CallOptions.DEFAULT.within(Duration.ofMinutes(1)))
                 .join();
+    }
+
+    /** Returns how many entries the log has committed. */
+    private long entries() {
+        return IntStream.range(0, nodes)
+                .mapToLong(i -> node(i).cluster().status().commitIndex())
+                .max()
+                .orElseThrow();
     }
 
     private static List<Message<String>> numbered(int count) {
