@@ -24,8 +24,8 @@ final class IdleServers {
     private static final double MARK = 0.5;
     private static final String SWITCHES = "voluntary_ctxt_switches:";
 
-    /** The pause after the start, in which the compilers finish. */
-    private static final long SETTLE_MILLIS = 3_000;
+    /** The pause after the start, in which the compilers finish. For ten seconds they cause most wake-ups. */
+    private static final long SETTLE_MILLIS = 14_000;
 
     private IdleServers() {}
 
