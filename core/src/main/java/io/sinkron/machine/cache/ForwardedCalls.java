@@ -309,6 +309,9 @@ final class ForwardedCalls {
             resume(call);
         } else if (isPassing(answer) && call.request instanceof Await await) {
             end(call, new CacheAnswer.Awaited(await.key(), true));
+        } else if (call.mayHaveEffect() && answer instanceof Refusal.StateFull) {
+            // The first attempt may reach the key through the old member when there is room again.
+            end(call, new Refusal.OutcomeUnknown("there was no room for the repetition after a lost connection"));
         } else {
             end(call, call.mayHaveEffect() ? unknown() : answer);
         }
