@@ -42,13 +42,14 @@ import java.util.function.Consumer;
  * IM_D  wait   wait         pinned           none             none         decline     stores, M      decline                    I
  * SM_A  hit    wait         pinned           shared           none, IM_D   decline     stores, M      stores, M                  I
  * MI_A  wait   wait         pinned           data             data         decline     decline        decline     I
- * MS_A  hit    wait         pinned           data+shared      data, MI_A   decline     decline        decline     S              MI_A
+ * MS_A  hit    wait         WriteBack, MI_A  data+shared      data, MI_A   decline     decline        decline     S              MI_A
  * </pre>
  *
  * A grant is accepted for the outstanding request only. The waiting stores are performed inside the grant's handler,
  * before any later snoop can take the line away: that is why contended writes make progress. An X grant for which no
  * store waits any more gives E. "Ack" is main memory's word for the version retained; in M it comes from a write-back
- * in the background, and an older version's changes nothing but the write-back in flight. A store whose value a
+ * in the background, and an older version's changes nothing but the write-back in flight. A store that waits in MS_A
+ * sends a WriteBack if the home may be {@linkplain GatheredStores gathering} the value. A store whose value a
  * function of the application computes holds the line in E or M meanwhile: {@link Holds}. Installing a view keeps the
  * lines, renumbers the outstanding requests and voids what is in flight; activating it sends all of it again. Machine
  * only.

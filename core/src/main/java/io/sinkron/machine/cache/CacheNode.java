@@ -331,6 +331,7 @@ public final class CacheNode {
 
     /** Sets the feature level and the stamp of the last applied entry, from which {@link Versions} count. */
     public void applied(int level, long stampMillis) {
+        context.level = level;
         context.versions.applied(level, stampMillis);
     }
 

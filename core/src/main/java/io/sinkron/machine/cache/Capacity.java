@@ -93,7 +93,7 @@ final class Capacity {
     }
 
     private Line allowed(Line victim, boolean mayBeDirty) {
-        boolean isDirty = victim != null && victim.state == ControllerState.M;
+        boolean isDirty = victim != null && victim.state.isDirty();
         return isDirty && !(mayBeDirty && evicting < context.options.maxEvicting()) ? null : victim;
     }
 

@@ -6,6 +6,7 @@ import io.sinkron.NodeId;
 import io.sinkron.cache.CacheEvent.ChangeKind;
 import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.View;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.common.Timers;
 import io.sinkron.spi.MemoryOp;
 import java.util.ArrayDeque;
@@ -41,6 +42,8 @@ final class Context {
     boolean isServing;
     /** The budget that the replicated state has reached, 0 while there is room: see {@link CacheNode#fullAt}. */
     long fullAt;
+    /** The cluster's feature level, as far as this node has applied the log. */
+    int level = FeatureLevel.V1;
     /** Cluster time minus the monotonic clock, in nanoseconds. */
     long clusterOffsetNanos;
 

@@ -154,6 +154,16 @@ final class DirtyLines {
         }
     }
 
+    /** Sends a snooped value again if a call here waits for main memory, because the home may be gathering it. */
+    void hurry(Line line, Work work) {
+        if (line.state == ControllerState.MS_A
+                && !(work.waiting.isEmpty() && work.unsaved.isEmpty())
+                && line.isBackedUp()
+                && GatheredStores.mayGather(context, line.value)) {
+            writeBack(line);
+        }
+    }
+
     private void sendWriteBack(Line line, Work work) {
         NodeId home = context.placement.home(line.key);
         context.outbox.send(home, new WriteBack(context.epoch(), line.key, work.writingBack));

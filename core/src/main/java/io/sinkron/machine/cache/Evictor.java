@@ -114,7 +114,7 @@ final class Evictor {
     }
 
     private void release(Line line) {
-        if (line.state == ControllerState.M) {
+        if (line.state.isDirty()) {
             line.state = ControllerState.MI_A;
             line.visible = null;
             capacity.startedEviction(line);

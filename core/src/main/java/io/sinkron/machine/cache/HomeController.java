@@ -50,7 +50,8 @@ import java.util.TreeSet;
  * read with the epoch as fence after every dirty answer was stored (rules P2, P7, P9), or from a copy that is readable
  * within the transaction. While there is such a copy, no newer value exists, not even on its way, so no fence is
  * needed. If the copy's value is backed up, readers get it before main memory has it; the transaction ends when main
- * memory has it. A read's transaction grants S to all waiting readers up to the first waiting writer.
+ * memory has it, and that write may wait for others ({@link GatheredStores}). A read's transaction grants S to all
+ * waiting readers up to the first waiting writer.
  *
  * <p>A new view drops every transaction, and the requesters ask again. If main memory refuses an operation because of
  * its epoch, a newer view is active elsewhere, and the transaction ends without a grant. Machine only.
@@ -62,6 +63,7 @@ final class HomeController implements Auditor.Home {
     private final Context context;
     private final LineTable copies;
     private final SnoopFilter filter;
+    private final GatheredStores gathered;
     private final Limits limits = Limits.DEFAULT;
     private final Map<Bytes, HomeLine> lines = new HashMap<>();
     /** Dirty data that is being written to main memory, with its bytes. */
@@ -99,6 +101,7 @@ final class HomeController implements Auditor.Home {
         this.context = context;
         this.copies = copies;
         this.filter = new SnoopFilter(context.options.maxFilterEntries());
+        this.gathered = new GatheredStores(context);
         this.auditor = new Auditor(context, copies, this);
     }
 
@@ -126,6 +129,16 @@ final class HomeController implements Auditor.Home {
         Request known = line.queue.get(request.from());
         if (!line.current.request.isSame(request) && (known == null || known.number() < request.number())) {
             line.queue.put(request.from(), request);
+            hurryIfAwaited(key);
+        }
+    }
+
+    /** Stores the line's gathered value at once if a request waits that no grant of this transaction will serve. */
+    private void hurryIfAwaited(Bytes key) {
+        HomeLine line = lines.get(key);
+        // planted: cache-16
+        if (line != null && line.current.phase == Phase.GRANT && !line.queue.isEmpty()) {
+            gathered.hurry(key);
         }
     }
 
@@ -169,14 +182,17 @@ final class HomeController implements Auditor.Home {
 
     /** Takes a node's answer to a snoop. Its dirty data is stored even if the transaction is over. */
     void response(NodeId from, SnoopResponse response) {
-        if (response.dirty().isPresent()
-                && !store(from, response.key(), response.dirty().get(), limits.storingBytes())) {
-            return;
-        }
         Transaction current = transaction(response.key());
-        if (current == null || current.txn != response.txn() || !current.pending.remove(from)) {
+        boolean isPending = current != null && current.txn == response.txn() && current.pending.contains(from);
+        boolean mayWait = isPending && response.keptShared() && response.backedUp();
+        if (response.dirty().isPresent()
+                && !store(from, response.key(), response.dirty().get(), limits.storingBytes(), mayWait)) {
             return;
         }
+        if (!isPending) {
+            return;
+        }
+        current.pending.remove(from);
         if (response.keptShared()) {
             current.kept.add(from);
             current.offered = response.dirty().orElse(current.offered);
@@ -184,15 +200,17 @@ final class HomeController implements Auditor.Home {
         }
         response.dirty().ifPresent(data -> current.storing.put(from, data.version()));
         proceed(current);
+        hurryIfAwaited(response.key());
     }
 
     /** Takes a node's dirty data for main memory. */
     void store(NodeId from, Bytes key, MemoryValue data) {
-        store(from, key, data, limits.storingBytes() / 2);
+        gathered.hurry(key);
+        store(from, key, data, limits.storingBytes() / 2, false);
     }
 
     /** Returns false if too much data is being written already. */
-    private boolean store(NodeId from, Bytes key, MemoryValue data, long maxBytes) {
+    private boolean store(NodeId from, Bytes key, MemoryValue data, long maxBytes, boolean mayWait) {
         MemoryUse.Store use = new MemoryUse.Store(context.epoch(), key, from, data.version());
         if (storing.containsKey(use)) {
             return true;
@@ -203,7 +221,7 @@ final class HomeController implements Auditor.Home {
         }
         storing.put(use, bytes);
         storingBytes += bytes;
-        context.outbox.memory(new MemoryOp.PutIfNewer(key, context.epoch(), data), use);
+        gathered.store(new MemoryOp.PutIfNewer(key, context.epoch(), data), use, mayWait);
         return true;
     }
 
@@ -431,6 +449,7 @@ final class HomeController implements Auditor.Home {
             context.timers.cancel(line.retry);
         }
         lines.clear();
+        gathered.clear();
         storing.clear();
         storingBytes = 0;
         filter.viewInstalled(context.view, isNext);

@@ -285,7 +285,7 @@ final class Line extends Link<Line> {
 
         /** Whether the line may be evicted, unless a function holds it; all other states are pinned. */
         boolean isEvictable() {
-            return this == S || this == E || this == M;
+            return this == S || this == E || this == M || this == MS_A;
         }
 
         /** Whether a request to the home is outstanding. */

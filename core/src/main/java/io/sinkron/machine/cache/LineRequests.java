@@ -48,6 +48,7 @@ final class LineRequests {
         if (work != null) {
             answerAwaits(line, work);
             request(line, work);
+            dirty.hurry(line, work);
             keepTimers(line, work);
         }
         capacity.update(line);

@@ -7,9 +7,19 @@ import io.sinkron.machine.cache.SnoopFilter.Holders;
 import io.sinkron.machine.cache.World.Question;
 import io.sinkron.machine.cache.World.Violation;
 import io.sinkron.spi.MemoryOp;
+import java.util.List;
 
 /** The invariants of every reachable state of a {@link World}. */
 final class Invariants {
+    private static final List<Integer> FAULTS = List.of(
+            World.DROPS,
+            World.CRASHES,
+            World.LEASE_LOSSES,
+            World.NAPS,
+            World.FAILURES,
+            World.CANCELS,
+            World.AT_LEVEL_ONE);
+
     private final World world;
     /** The line looked at. */
     private int line;
@@ -26,6 +36,7 @@ final class Invariants {
             cleanCopiesAreWhatMainMemoryHas(state);
             theLastWriteSeenExists(state);
             theHomeListsEveryHolder(state);
+            noCallWaitsForAGatheredValue(state);
         }
         if (world.setup.kind().isCounting()) {
             Counts.check(world, state);
@@ -66,6 +77,26 @@ final class Invariants {
                     throw new Violation("snoop filter: " + known + ", but " + world.id(node) + " has " + facts.state());
                 }
             }
+        }
+    }
+
+    /**
+     * W2: if a home gathers a value and nothing is in transit, no call is open. Faults and cancellations make calls wait for timers in any
+     * case, and a writer that hasn't seen the new feature level yet doesn't ask the home to hurry.
+     */
+    private void noCallWaitsForAGatheredValue(int[] state) {
+        boolean isFaulty = state[World.VIEW] > 0 || FAULTS.stream().anyMatch(world.setup.budgets()::containsKey);
+        if (isFaulty || state.length > World.NODES + world.size) {
+            return;
+        }
+        boolean isGathering = false;
+        boolean hasCalls = false;
+        for (int node = 0; node < world.size; node++) {
+            isGathering |= world.facts(state, node, line).isGathering();
+            hasCalls |= world.facts(state, node, line).hasCalls();
+        }
+        if (isGathering && hasCalls) {
+            throw new Violation("delay: a call waits until the home's gathering ends");
         }
     }
 

@@ -116,6 +116,8 @@ class PlantedBugsAreFoundTest {
                 bug("L2", 20, andBack, 1, 1, BACKED_UP, napInARead, PlantedLateBugs.LEASE_END_READ_LATE),
                 // covers cache BUG-8
                 bug("L3", 11, LEFT, 2, 2, WRITE_BACK, nap, PlantedFilterBugs.OWN_LEASE_UNCHECKED),
+                bug("W1", 9, TWO, 1, 1, BACKED_UP, EVICTION, PlantedLateBugs.GATHERED_WITHOUT_A_BACKUP),
+                bug("W2", 11, TWO, 2, 2, BACKED_UP, NOTHING, PlantedLateBugs.SILENT_WRITER),
                 // covers cache BUG-13: An expired value is served
                 bug("E1", 8, TWO, 2, 1, BACKED_UP, NOTHING, PlantedLateBugs.EXPIRY_UNCHECKED));
     }

@@ -5,6 +5,8 @@ import io.sinkron.machine.cache.CacheMessage.BackupRelease;
 import io.sinkron.machine.cache.CacheMessage.Grant;
 import io.sinkron.machine.cache.CacheMessage.GrantAck;
 import io.sinkron.machine.cache.CacheMessage.Permission;
+import io.sinkron.machine.cache.CacheMessage.SnoopResponse;
+import io.sinkron.machine.cache.CacheMessage.WriteBack;
 import io.sinkron.machine.cache.Line.ControllerState;
 import io.sinkron.machine.cache.Replica.Deliver;
 
@@ -89,6 +91,24 @@ final class PlantedLateBugs {
         @Override
         public boolean ignoresExpiry() {
             return true;
+        }
+    };
+
+    /** W1: a home lets a value gather, and readers have it, although no backup exists. */
+    static final PlantedBug GATHERED_WITHOUT_A_BACKUP = new PlantedBug() {
+        @Override
+        public CacheMessage delivered(World.Turn turn, int from, int to, CacheMessage message) {
+            return message instanceof SnoopResponse r
+                    ? new SnoopResponse(r.epoch(), r.key(), r.txn(), r.keptShared(), r.dirty(), true)
+                    : message;
+        }
+    };
+
+    /** W2: a writer whose store waits in MS_A doesn't ask the home to hurry. */
+    static final PlantedBug SILENT_WRITER = new PlantedBug() {
+        @Override
+        public boolean sent(World.Turn turn, int from, int to, CacheMessage message) {
+            return !(message instanceof WriteBack && turn.facts(from).state() == ControllerState.MS_A);
         }
     };
 

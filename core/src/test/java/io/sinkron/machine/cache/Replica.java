@@ -5,6 +5,7 @@ import io.sinkron.NodeId;
 import io.sinkron.cache.PartitionPolicy;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.View;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cache.CacheEffect.Complete;
 import io.sinkron.machine.cache.CacheEffect.Installed;
 import io.sinkron.machine.cache.CacheEffect.Memory;
@@ -48,6 +49,7 @@ final class Replica {
     private final PlantedBug bug;
     private final CacheOptions options;
     private long incarnation;
+    private int level = FeatureLevel.V1;
     private boolean isClockHeld;
     private boolean isElapsed;
     long now;
@@ -70,6 +72,7 @@ final class Replica {
         node = new CacheNode(options, id, incarnation, lines, () -> 0L);
         bug.filter(options.maxFilterEntries()).ifPresent(other -> StateEncoder.poke(home(), "filter", other));
         lines.leaseUntil(FAR);
+        node.applied(level, 0);
         node.lease(true, now);
         if (isElapsed) {
             node.clusterTime(2 * Setup.TTL_MILLIS, now);
@@ -259,6 +262,12 @@ final class Replica {
         return node.effects();
     }
 
+    /** Raises the feature level from 1 to 2, also for later starts. Versions still count from the epoch. */
+    void raiseLevel() {
+        level = FeatureLevel.V2;
+        node.applied(level, 0);
+    }
+
     /** Cluster time stands still here, but for {@link Elapsed}: so times to live end when the search says so. */
     void holdClock() {
         isClockHeld = true;
@@ -296,7 +305,9 @@ final class Replica {
             Holders holders,
             boolean isQuiet,
             boolean canTimeOut,
-            boolean isHolding) {}
+            boolean isHolding,
+            boolean hasCalls,
+            boolean isGathering) {}
 
     Facts facts() {
         return facts(0);
@@ -311,10 +322,12 @@ final class Replica {
         boolean hasRetry = work != null && work.retry != null;
         Map<?, ?> home = (Map<?, ?>) StateEncoder.peek(home(), "lines");
         boolean isStable = !state.isRequesting() && state != ControllerState.MI_A && state != ControllerState.MS_A;
+        boolean hasCalls = !((Map<?, ?>) StateEncoder.peek(node.calls, "calls")).isEmpty();
+        Map<?, ?> gathered = (Map<?, ?>) StateEncoder.peek(StateEncoder.peek(home(), "gathered"), "waiting");
         boolean isQuiet = isStable
                 && home.isEmpty()
                 && !isAuditing()
-                && ((Map<?, ?>) StateEncoder.peek(StateEncoder.peek(node, "calls"), "calls")).isEmpty()
+                && !hasCalls
                 && ((Map<?, ?>) StateEncoder.peek(context.outbox, "operations")).isEmpty()
                 && !hasRetry
                 && context.placement != null;
@@ -330,7 +343,9 @@ final class Replica {
                 holders(key),
                 isQuiet,
                 hasRetry || !home.isEmpty() || isAuditing() || isHolding(),
-                isHolding());
+                isHolding(),
+                hasCalls,
+                gathered.containsKey(key));
     }
 
     private boolean isHolding() {

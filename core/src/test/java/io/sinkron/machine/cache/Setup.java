@@ -179,6 +179,10 @@ record Setup(
                 newBug);
     }
 
+    boolean isAtLevelOne(int node) {
+        return (budgets.getOrDefault(World.AT_LEVEL_ONE, 0) >> node & 1) != 0;
+    }
+
     boolean isClient(int node) {
         return (clients >> node & 1) != 0;
     }

@@ -71,6 +71,7 @@ final class StateEncoder {
             "HomeController.context",
             "HomeController.copies",
             "HomeController.limits",
+            "GatheredStores.context",
             "SnoopFilter.maxEntries",
             "BackupKeeper.context",
             "RemoteCalls.context",

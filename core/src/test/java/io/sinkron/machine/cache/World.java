@@ -64,7 +64,10 @@ final class World {
     /** 1 if main memory hears which view is active, as the replicated one does; else only reads raise its fence. */
     static final int VIEW_FENCES = 32;
 
-    static final int NODES = 33;
+    /** A bit for each node that stays at feature level 1. */
+    static final int AT_LEVEL_ONE = 33;
+
+    static final int NODES = 34;
 
     final Setup setup;
     final int size;
@@ -126,7 +129,7 @@ final class World {
         }
         symmetry = new Symmetry(setup, ids);
         for (int i = 0; i < size; i++) {
-            locals[i] = new LocalStates(ids.get(i), active(0), setup, symmetry);
+            locals[i] = new LocalStates(ids.get(i), active(0), setup, symmetry, setup.isAtLevelOne(i));
         }
     }
 
