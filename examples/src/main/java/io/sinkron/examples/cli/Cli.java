@@ -32,9 +32,7 @@ public final class Cli {
      */
     public static int run(String[] arguments, Map<String, String> environment, PrintStream out, PrintStream err) {
         Streams streams = new Streams(out, err, System.in);
-        // Picocli builds each command by reflection, and a server should not wait for thirty others.
-        boolean isServer = arguments.length > 0 && arguments[0].equals("server");
-        CommandLine line = isServer ? serverAlone(streams) : commands(streams);
+        CommandLine line = neededCommands(arguments.length == 0 ? "" : arguments[0], streams);
         line.setOut(new PrintWriter(out, true, StandardCharsets.UTF_8));
         // Texts arrive as they were given: picocli would put the file "x" in place of "@x".
         line.setExpandAtFiles(false);
@@ -75,13 +73,19 @@ public final class Cli {
         return status;
     }
 
-    private static CommandLine serverAlone(Streams streams) {
-        return new CommandLine(new RootCommand()).addSubcommand(new ServerCommand(streams));
+    /** Picocli builds each command by reflection. The two whose start matters don't pay for thirty others. */
+    private static CommandLine neededCommands(String called, Streams streams) {
+        return switch (called) {
+            case "server" -> new CommandLine(new RootCommand()).addSubcommand(new ServerCommand(streams));
+            case "load" -> new CommandLine(new RootCommand()).addSubcommand(new LoadCommand(streams));
+            default -> commands(streams);
+        };
     }
 
     /** Returns all commands with their options. */
     static CommandLine commands(Streams streams) {
-        CommandLine line = serverAlone(streams);
+        CommandLine line = new CommandLine(new RootCommand());
+        line.addSubcommand(new ServerCommand(streams));
         line.addSubcommand(new DemoCommand(streams));
         line.addSubcommand(new LoadCommand(streams));
         line.addSubcommand(new MigrateCommand(streams));

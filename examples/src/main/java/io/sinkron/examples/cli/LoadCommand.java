@@ -131,7 +131,7 @@ final class LoadCommand implements Callable<Integer> {
         ApiClient api = client.client();
         api.requireReadyNode();
         for (Service service : Service.values()) {
-            recorders.put(service, new Recorder(TimeUnit.MINUTES.toNanos(10), 3));
+            recorders.put(service, new Recorder(LoadReport.MIN_NANOS, LoadReport.MAX_NANOS, 3));
         }
         CompletableFuture<Long> startNanos = new CompletableFuture<>();
         CountDownLatch connecting = new CountDownLatch(connections);
@@ -154,7 +154,7 @@ final class LoadCommand implements Callable<Integer> {
         // The clock starts after the handshakes, which are no part of a request's latency.
         connecting.await();
         startNanos.complete(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(100));
-        LoadReport result = watch(running);
+        LoadReport result = watch(running, startNanos.join());
         result.print(streams.out(), errors());
         if (report != null) {
             Files.writeString(
@@ -172,12 +172,13 @@ final class LoadCommand implements Callable<Integer> {
     }
 
     /** Prints a line each second until all requests are answered. */
-    private LoadReport watch(CountDownLatch running) throws InterruptedException {
+    private LoadReport watch(CountDownLatch running, long startNanos) throws InterruptedException {
         LoadReport result = new LoadReport();
         boolean isOver = false;
-        while (!isOver) {
-            isOver = running.await(1, TimeUnit.SECONDS);
-            Histogram all = new Histogram(3);
+        for (long number = 1; !isOver; number++) {
+            long endNanos = startNanos + TimeUnit.SECONDS.toNanos(number);
+            isOver = running.await(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+            Histogram all = LoadReport.newHistogram();
             for (Service service : Service.values()) {
                 Histogram interval = recorders.get(service).getIntervalHistogram();
                 result.of(service).add(interval);

@@ -7,11 +7,18 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 import org.HdrHistogram.Histogram;
 
 /** The results of a load test: a table, and on demand a self-contained page with a chart. Not thread-safe. */
 final class LoadReport {
+    /** The resolution of latencies. */
+    static final long MIN_NANOS = 1_000;
+
+    /** The longest latency. */
+    static final long MAX_NANOS = TimeUnit.MINUTES.toNanos(10);
+
     private static final String PAGE = """
         <!doctype html>
         <html lang="en"><meta charset="utf-8"><title>%1$s</title>
@@ -67,9 +74,14 @@ final class LoadReport {
         }
     }
 
+    /** Returns an empty histogram. All have the same buckets, which makes adding them cheap. */
+    static Histogram newHistogram() {
+        return new Histogram(MIN_NANOS, MAX_NANOS, 3);
+    }
+
     /** All latencies of a service so far. */
     Histogram of(Service service) {
-        return byService.computeIfAbsent(service, each -> new Histogram(3));
+        return byService.computeIfAbsent(service, each -> newHistogram());
     }
 
     /** Adds a second, and returns it. */
