@@ -7,6 +7,7 @@ import io.sinkron.Sinkron;
 import io.sinkron.benchmarks.LoopbackCluster;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.PutOptions;
 import io.sinkron.cache.ReadMode;
 import java.io.Closeable;
 import java.io.IOException;
@@ -71,9 +72,7 @@ public final class Hits {
             CoherentCache<Long, String> cache = node.cache(CacheConfig.builder("work", Codec.longs(), Codec.utf8())
                     .readMode(mode)
                     .build());
-            for (long i = 0; i < KEYS; i++) {
-                cache.put(i, TEXT);
-            }
+            Contender.forEach(KEYS, key -> cache.putAsync(key, TEXT, PutOptions.DEFAULT, OnCluster.PATIENT));
             return cache;
         }
     }

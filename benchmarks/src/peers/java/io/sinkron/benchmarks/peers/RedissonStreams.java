@@ -24,7 +24,9 @@ import org.redisson.client.codec.ByteArrayCodec;
 public class RedissonStreams implements Contender {
     private static final String GROUP = "handlers";
     private static final byte[] FIELD = {'m'};
-    private static final Duration MAX_WAIT = Duration.ofSeconds(10);
+
+    /** Short, because closing the client waits for a blocked read. */
+    private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
     /** More than are ever in flight, so that trimming removes only handled messages. */
     private static final int KEPT = 10_000;
