@@ -87,10 +87,7 @@ public final class RaftWire {
                     .varint(m.durableIndex())
                     .signed(m.identity());
         } else if (message instanceof CommitNotice m) {
-            begin(out, COMMIT_NOTICE, m)
-                    .varint(m.commitIndex())
-                    .varint(m.offeredIndex())
-                    .signed(m.identity());
+            begin(out, COMMIT_NOTICE, m).varint(m.commitIndex());
         } else if (message instanceof AppendRejected m) {
             begin(out, APPEND_REJECTED, m).signed(m.round()).varint(m.prevIndex());
             out.varint(m.hintIndex()).varint(m.hintTerm()).signed(m.identity());
@@ -212,7 +209,7 @@ public final class RaftWire {
             case APPEND_ENTRIES -> readAppend(term, in);
             case APPEND_ACCEPTED ->
                 new AppendAccepted(term, in.signed(), number("index", in), number("index", in), in.signed());
-            case COMMIT_NOTICE -> new CommitNotice(term, number("index", in), number("index", in), in.signed());
+            case COMMIT_NOTICE -> new CommitNotice(term, number("index", in));
             case APPEND_REJECTED ->
                 new AppendRejected(
                         term, in.signed(), number("index", in), number("index", in), number("term", in), in.signed());

@@ -13,7 +13,6 @@ import io.sinkron.lock.LockOwner;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
-import io.sinkron.machine.raft.RaftMessage.AppendAccepted;
 import io.sinkron.machine.raft.RaftMessage.CommitNotice;
 import io.sinkron.spi.Message;
 import io.sinkron.spi.QueueOp;
@@ -110,18 +109,6 @@ class LeanCommandsTest {
     }
 
     @Test
-    void aFollowerCompletesItsCallBeforeTheLeaderAndAReadThereWaits() {
-        start(FeatureLevel.V2);
-        group.lose(message -> message instanceof AppendAccepted answer && answer.durableIndex() > applied(leader));
-        granted(acquire(origin));
-        long read = group.call(leader, new LockCommand.ReadLock("l"));
-        assertEquals(Optional.empty(), group.answer(read));
-        group.lose(message -> false);
-        group.advance(SECOND * 3 / 4);
-        assertTrue(group.answer(read).orElseThrow().toString().contains(origin.value()));
-    }
-
-    @Test
     void aCommandSoonAfterAnotherCausesNoTick() {
         start(FeatureLevel.V2);
         granted(acquire(leader));
@@ -129,15 +116,5 @@ class LeanCommandsTest {
         assertTrue(group.node(leader).deadline() - group.now() > 0);
         group.settle();
         assertTrue(group.answer(Long.MAX_VALUE).isPresent());
-    }
-
-    /** The leader answers keepalives from its own state. */
-    @Test
-    void noSessionIsOpenBeforeTheLeaderKnowsIt() {
-        start(FeatureLevel.V2);
-        group.lose(AppendAccepted.class::isInstance);
-        long open = group.call(origin, new LockCommand.OpenSession("t", 600_000, "", origin));
-        acquire(origin);
-        assertEquals(Optional.empty(), group.answer(open));
     }
 }

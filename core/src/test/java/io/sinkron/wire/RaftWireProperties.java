@@ -105,7 +105,7 @@ class RaftWireProperties {
             case 9 -> new TimeoutNow(term);
             case 10 -> new ReadRequest(term, number(random), number(random));
             case 11 -> new ReadResponse(term, number(random), number(random), random.nextInt(10) - 1);
-            case 12 -> new CommitNotice(term, number(random), number(random), random.nextLong());
+            case 12 -> new CommitNotice(term, number(random));
             default -> {
                 List<Bytes> commands = new ArrayList<>();
                 for (int i = random.nextInt(5); i > 0; i--) {

@@ -42,7 +42,6 @@ final class Follower {
     private long lastFile;
     private long noticeTerm;
     private long noticedCommit;
-    private long offeredIndex;
 
     Follower(RaftState state) {
         this.state = state;
@@ -92,30 +91,19 @@ final class Follower {
         }
     }
 
-    /** Takes a notice of this term's leader. It is kept, because it may precede its entries or their write. */
+    /** Takes a notice of this term's leader. It is kept, because it may precede its entries. */
     void noticed(CommitNotice notice) {
-        if (noticeTerm != notice.term()) {
-            noticeTerm = notice.term();
-            noticedCommit = 0;
-            offeredIndex = 0;
-        }
-        noticedCommit = Math.max(noticedCommit, notice.commitIndex());
-        if (notice.identity() == identity()) {
-            offeredIndex = Math.max(offeredIndex, notice.offeredIndex());
-        }
+        noticedCommit = Math.max(noticeTerm == notice.term() ? noticedCommit : 0, notice.commitIndex());
+        noticeTerm = notice.term();
         commitByNotices();
     }
 
-    /**
-     * Commits what the leader has committed, and what it has offered as far as this node's disk holds it. A log that
-     * ends with an entry of the leader's term is a prefix of the leader's, so a notice needs no previous entry.
-     */
-    void commitByNotices() {
+    /** A log that ends with an entry of the leader's term is a prefix of the leader's, so a notice needs no previous entry. */
+    private void commitByNotices() {
         RaftLog log = state.log();
+        // planted: lean-01
         if (noticeTerm == state.term() && log.lastTerm() == noticeTerm) {
-            // planted: lean-01
-            long held = Math.min(offeredIndex, state.stream().durableIndex());
-            state.commitTo(Math.max(held, Math.min(noticedCommit, log.lastIndex())));
+            state.commitTo(Math.min(noticedCommit, log.lastIndex()));
         }
     }
 

@@ -122,7 +122,7 @@ final class Leadership {
 
     /** Notes that this node's disk has completed a write. */
     void persisted() {
-        replication.persisted();
+        replication.advanceCommit();
         handOver();
     }
 

@@ -1,6 +1,5 @@
 package io.sinkron.machine.raft;
 
-import io.sinkron.cluster.Configuration;
 import io.sinkron.machine.raft.RaftMessage.CommitNotice;
 import java.util.Collection;
 import org.jspecify.annotations.NullMarked;
@@ -8,11 +7,6 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Announces the commit of the lean entries of one leadership ({@link Raft#proposeLean}). A follower that waits for one
  * gets a {@link CommitNotice} at once. The others learn it from the next append, or from a notice a little later.
- *
- * <p>If the leader and a waiting follower are a majority, the leader <em>offers</em> it the commit as soon as the
- * leader's own disk has the entry. The follower then applies the commit rule in the leader's place, when its disk has
- * the entry too. An offer is made only while every entry that isn't lean is committed. So it covers only commands of
- * this term under a committed membership, and the leader is the first to know the commit of any other entry.
  * Single-threaded.
  */
 @NullMarked
@@ -25,7 +19,6 @@ final class LeanEntries {
     /** The entry before the run of lean entries that ends at {@link #lastLean}. */
     private long beforeRun;
 
-    private long offered;
     private boolean isLingering;
     private long lingerDeadline;
 
@@ -53,11 +46,6 @@ final class LeanEntries {
         return end == lastLean ? beforeRun : end;
     }
 
-    /** Returns the highest index that a follower may have committed by itself. */
-    long offered() {
-        return offered;
-    }
-
     /** Returns the earlier of this time and the one at which {@link #tick} is needed. */
     long deadline(long other) {
         return isLingering && lingerDeadline - other < 0 ? lingerDeadline : other;
@@ -75,29 +63,10 @@ final class LeanEntries {
 
     /** Sends a notice if the follower waits for a lean entry and there is news about the entries sent to it. */
     void announce(Progress peer) {
-        long known = peer.commitKnown();
-        if (Math.min(peer.awaited(), lastLean) <= known) {
-            return;
-        }
-        long sent = peer.next() - 1;
-        long commit = Math.min(state.commitIndex(), sent);
-        // planted: lean-02
-        long held = Math.min(state.stream().durableIndex(), Math.min(sent, peer.awaited()));
-        long offer = held > Math.max(commit, peer.offered()) && mayOffer(peer) ? held : 0;
-        if (commit > known || offer > 0) {
-            state.send(
-                    peer.peer(),
-                    new CommitNotice(state.term(), commit, offer, peer.server().identity()));
+        long commit = Math.min(state.commitIndex(), peer.next() - 1);
+        if (Math.min(commit, Math.min(peer.awaited(), lastLean)) > peer.commitTold()) {
+            state.send(peer.peer(), new CommitNotice(state.term(), commit));
             peer.told(commit);
-            peer.offer(offer);
-            offered = Math.max(offered, offer);
         }
-    }
-
-    private boolean mayOffer(Progress peer) {
-        Configuration members = state.configuration();
-        // planted: lean-03
-        boolean isMajority = members.agreed(voter -> voter.is(state.server()) || peer.is(voter) ? 1 : 0) > 0;
-        return isMajority && members.isSettled() && lastOrdinary() <= state.commitIndex();
     }
 }

@@ -45,7 +45,6 @@ final class Progress {
     private boolean isHeartbeatDue = true;
     private long commitTold;
     private long awaited;
-    private long offered;
     private long movedAt;
     private long phaseRound;
     private long serverRound = NEVER;
@@ -115,20 +114,6 @@ final class Progress {
 
     void awaits(long index) {
         awaited = Math.max(awaited, index);
-    }
-
-    /** Returns the index up to which the follower was offered to commit by itself. */
-    long offered() {
-        return offered;
-    }
-
-    void offer(long index) {
-        offered = Math.max(offered, index);
-    }
-
-    /** Returns the follower's commit index once it has all messages that were sent to it. */
-    long commitKnown() {
-        return Math.max(commitTold, Math.min(offered, match));
     }
 
     /** Returns since when the window hasn't moved. */
@@ -288,7 +273,6 @@ final class Progress {
     void forget(long lastRound) {
         match = 0;
         commitTold = 0;
-        offered = 0;
         matchRound = NEVER;
         serverRound = lastRound;
     }

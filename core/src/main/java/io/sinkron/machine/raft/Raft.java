@@ -263,8 +263,7 @@ public final class Raft {
 
     /**
      * Appends a command as {@link #propose} does, but as a <em>lean</em> entry. Only followers that wait for it
-     * ({@link #awaitedBy}) learn its commit at once, and they may apply it before the leader does. Every member must
-     * know {@link CommitNotice}.
+     * ({@link #awaitedBy}) learn its commit at once. Every member must know {@link CommitNotice}.
      */
     public Proposed proposeLean(Bytes payload, long stampMillis, long now) {
         Proposed proposed = propose(payload, stampMillis, now);
@@ -345,8 +344,6 @@ public final class Raft {
             endLeadershipIfOver();
         } else if (election.countOwnVote()) {
             lead();
-        } else {
-            follower.commitByNotices();
         }
     }
 

@@ -131,16 +131,13 @@ public sealed interface RaftMessage extends Message {
     }
 
     /**
-     * Tells a follower that waits for a lean entry ({@link Raft#proposeLean}) what it may commit. It has no answer and
+     * Tells a follower that waits for a lean entry ({@link Raft#proposeLean}) of its commit. It has no answer and
      * is no sign of life. It travels in the lane of the entries, so that it seldom overtakes them.
      *
      * @param term the leader's term
      * @param commitIndex the leader's commit index
-     * @param offeredIndex the leader's disk has the log up to here, and is a majority together with the receiver's; 0
-     *     for no offer
-     * @param identity the receiver's disk; the offer is void for any other
      */
-    record CommitNotice(long term, long commitIndex, long offeredIndex, long identity) implements RaftMessage {
+    record CommitNotice(long term, long commitIndex) implements RaftMessage {
         @Override
         public Lane lane() {
             return Lane.DATA;

@@ -30,8 +30,6 @@ final class ReadIndex {
      * <li>All reads that wait at the end of a turn share one round, whose number is never reused; an answer to an
      *   earlier round confirms nothing (etcd 20418).
      * <li>An answer to a later round confirms as well, so a lost message only costs time.
-     * <li>A follower may have committed an offered entry before the leader ({@link LeanEntries}). So the index covers
-     *   all offers, and the answer waits until the leader has committed it too.
      * </ol>
      *
      * <p>Bounded; exists during one leadership. Single-threaded.
@@ -42,7 +40,6 @@ final class ReadIndex {
         private final List<ReadDone> done;
         private final List<ReadOrigin> waiting = new ArrayList<>();
         private final ArrayDeque<Round> asked = new ArrayDeque<>();
-        private final ArrayDeque<Round> confirmed = new ArrayDeque<>();
         private int pending;
 
         /** The node that reads: a follower, by its request, or this node. */
@@ -78,18 +75,18 @@ final class ReadIndex {
 
         /**
          * Call before the turn's messages are formed. These messages will confirm the waiting reads; with a trusted
-         * lease, the reads need no confirmation.
+         * lease, the reads are answered at once.
          */
         void beginRound(long round, boolean isLeaseTrusted) {
             // planted: raft-14a
             if (waiting.isEmpty() || state.commitIndex() < replication.firstIndex()) {
                 return;
             }
-            Round all = new Round(round, replication.highestCommit(), List.copyOf(waiting));
+            Round all = new Round(isLeaseTrusted ? Long.MIN_VALUE : round, state.commitIndex(), List.copyOf(waiting));
             waiting.forEach(asker -> asker.node.ifPresent(node -> replication.awaitedBy(node, all.index)));
             waiting.clear();
             if (isLeaseTrusted) {
-                confirmed.add(all);
+                finish(all);
                 return;
             }
             asked.add(all);
@@ -100,10 +97,7 @@ final class ReadIndex {
         void confirm() {
             // planted: own-17
             while (!asked.isEmpty() && replication.isConfirmed(asked.getFirst().round)) {
-                confirmed.add(asked.poll());
-            }
-            while (!confirmed.isEmpty() && confirmed.getFirst().index <= state.commitIndex()) {
-                finish(confirmed.poll());
+                finish(asked.poll());
             }
         }
 
@@ -114,8 +108,6 @@ final class ReadIndex {
 
         /** Refuses all waiting reads, because the leadership is over; their origins must ask the next leader. */
         void refuseAll() {
-            asked.addAll(confirmed);
-            confirmed.clear();
             for (Round round : asked) {
                 round.askers.forEach(asker -> answer(asker, RaftEffects.REFUSED));
             }

@@ -125,18 +125,6 @@ final class Replication {
         isFillDue = true;
     }
 
-    /** Returns the highest index that any node may have committed in this term. */
-    long highestCommit() {
-        // planted: lean-04
-        return Math.max(state.commitIndex(), lean.offered());
-    }
-
-    /** Notes that this node's disk has completed a write. */
-    void persisted() {
-        advanceCommit();
-        isFillDue |= lean.lastOrdinary() < state.log().lastIndex();
-    }
-
     long lastRound() {
         return lastRound;
     }
@@ -337,7 +325,7 @@ final class Replication {
      * only up to an entry of this term. An older entry that a majority holds may still be overwritten (figure 3.7); it
      * is committed together with a later one of this term.
      */
-    private void advanceCommit() {
+    void advanceCommit() {
         // planted: own-21
         long agreed = state.configuration()
                 .agreed(voter -> voter.is(state.server()) ? state.stream().durableIndex() : matchOf(voter));

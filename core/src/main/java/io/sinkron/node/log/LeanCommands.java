@@ -17,9 +17,8 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Chooses the commands that become lean entries ({@link Raft#proposeLean}), and tells Raft which nodes wait for them.
  *
- * <p>A follower may apply a lean entry before the leader. So a command is lean only if the leader decides nothing by
- * its own copy of what the command changes. That excludes sessions, views and settings, and any command that isn't
- * listed here. Pure.
+ * <p>Other nodes apply a lean entry up to 10 ms late. So only frequent commands are lean, of which it is known who waits
+ * for them. Pure.
  */
 @NullMarked
 public final class LeanCommands {

@@ -2,7 +2,6 @@ package io.sinkron.machine.raft;
 
 import static io.sinkron.machine.raft.RaftScenario.id;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.cluster.MembershipChange;
@@ -13,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Notices of commits, and followers that commit what their leader has offered. Node 1 leads, and node 2 waits. */
+/** Notices of commits. Node 1 leads, and node 2 waits. */
 class LeanEntriesTest {
     private RaftScenario group;
     private long before;
@@ -26,11 +25,6 @@ class LeanEntriesTest {
 
     private RaftScenario led(int nodes) {
         return led(nodes, RaftScenario.OPTIONS);
-    }
-
-    /** Only node 2 gets the leader's messages, and the leader gets no answer. */
-    private RaftScenario unanswered() {
-        return group.cut(2, 1).isolate(3);
     }
 
     @Test
@@ -49,53 +43,26 @@ class LeanEntriesTest {
     }
 
     @Test
-    void aFollowerCommitsOnceItsDiskAndTheLeadersHaveTheEntry() {
-        led(3).holdStorage(1).holdStorage(2);
-        unanswered().proposeLean(1, 2).stabilise();
-        group.releaseStorage(1).stabilise().expectCommit(2, before);
-        group.releaseStorage(2).expectCommit(2, before + 1).expectCommit(1, before);
-    }
-
-    @Test
-    void aFollowerWaitsForTheLeadersDisk() {
-        led(3).holdStorage(1);
-        unanswered().proposeLean(1, 2).stabilise().expectCommit(2, before);
-        group.releaseStorage(1).stabilise().expectCommit(2, before + 1);
-    }
-
-    @Test
     void aFollowerWithASlowDiskIsToldOfTheCommit() {
         led(3).holdStorage(2).proposeLean(1, 2).stabilise().expectCommit(2, before + 1);
     }
 
     @Test
     void aNoticeThatOvertakesItsEntryCounts() {
-        led(3);
-        unanswered().proposeLean(1, 2).reversePackets().stabilise().expectCommit(2, before + 1);
+        AppendEntries entry = led(3).proposeLean(1, 2).take(1, 2, AppendEntries.class);
+        group.stabilise().expectCommit(1, before + 1).expectCommit(2, before);
+        group.receive(2, 1, entry).expectCommit(2, before + 1);
     }
 
     @Test
     void aLostNoticeIsMadeUpByTheHeartbeat() {
-        led(3).proposeLean(1, 2).take(1, 2, CommitNotice.class);
-        group.stabilise().run(100).expectCommit(2, before + 1);
+        led(3).holdStorage(1).holdStorage(3).proposeLean(1, 2).stabilise().releaseStorage(1);
+        group.take(1, 2, CommitNotice.class);
+        group.stabilise().expectCommit(2, before).run(100).expectCommit(2, before + 1);
     }
 
     @Test
-    void theNextLeaderHasWhatAFollowerCommittedAlone() {
-        led(3);
-        unanswered().proposeLean(1, 2).stabilise().expectCommit(2, before + 1);
-        group.crash(2).crash(1).heal().restart(1).run(5_000);
-        assertEquals(List.of("lean"), group.node(3).applied);
-    }
-
-    @Test
-    void twoOfFiveVotersCommitNothing() {
-        led(5).isolate(4).isolate(5);
-        unanswered().proposeLean(1, 2).stabilise().expectCommit(2, before);
-    }
-
-    @Test
-    void aLearnerIsToldOfCommitsAndGetsNoOffer() {
+    void aLearnerIsToldOfCommits() {
         group = new RaftScenario(RaftScenario.OPTIONS, List.of("@1", "@1", "@1", ""), 1).elect(1);
         group.reconfigure(1, MembershipChange.addLearner(id(4), ""));
         before = group.run(500).raft(1).commitIndex();
@@ -104,50 +71,13 @@ class LeanEntriesTest {
     }
 
     @Test
-    void anOfferIsVoidForAnotherDisk() {
-        led(3);
-        unanswered().proposeLean(1, 2);
-        CommitNotice offer = group.take(1, 2, CommitNotice.class);
-        group.stabilise()
-                .inject(1, 2, new CommitNotice(offer.term(), before, offer.offeredIndex(), offer.identity() + 1));
-        group.expectCommit(2, before).inject(1, 2, offer);
-        group.expectCommit(2, before + 1);
-    }
-
-    @Test
-    void theLeaderIsTheFirstToCommitAnOrdinaryEntry() {
-        led(3);
-        unanswered().propose(1, "ordinary");
-        group.proposeLean(1, 2).stabilise().expectCommit(2, before);
-    }
-
-    @Test
     void aNoticeCommitsNoEntryOfAnEarlierLeader() {
         led(3).isolate(1).propose(1, "lost");
         group.elect(2).proposeLean(2, 1).stabilise();
         long term = group.raft(2).term();
         group.inject(2, 1, new AppendEntries(term, 0, 0, 0, 0, List.of()));
-        group.inject(2, 1, new CommitNotice(term, before + 2, 0, 0));
+        group.inject(2, 1, new CommitNotice(term, before + 2));
         group.expectCommit(1, before);
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aReadAtTheLeaderWaitsForWhatAFollowerHasCommitted(boolean byLease) {
-        led(3, RaftScenario.OPTIONS.withReads(byLease, 8)).holdStorage(3).cut(2, 1);
-        group.proposeLean(1, 2).stabilise().expectCommit(2, before + 1).expectCommit(1, before);
-        long read = group.read(1);
-        assertFalse(group.stabilise().node(1).reads.containsKey(read));
-        group.releaseStorage(3).stabilise();
-        assertEquals(before + 1, group.node(1).reads.get(read));
-    }
-
-    @Test
-    void aReadThatWaitsForAnOfferEndsWithTheLeadership() {
-        led(3).holdStorage(3).cut(2, 1).proposeLean(1, 2).stabilise();
-        long read = group.read(1);
-        group.stabilise().isolate(1).run(2_000);
-        assertEquals(RaftEffects.REFUSED, group.node(1).reads.get(read));
     }
 
     @ParameterizedTest

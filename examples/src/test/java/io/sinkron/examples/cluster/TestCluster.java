@@ -134,12 +134,9 @@ final class TestCluster implements AutoCloseable {
         return agreed;
     }
 
-    /** Waits until a node has applied all that any node knows to be committed at present. */
+    /** Waits until a node has applied all that the leader knows to be committed at present. */
     void awaitCaughtUp(String name) throws InterruptedException {
-        long committed = running.values().stream()
-                .mapToLong(node -> node.cluster().status().commitIndex())
-                .max()
-                .orElseThrow();
+        long committed = node(leader()).cluster().status().commitIndex();
         await(name + " has caught up", () -> node(name).cluster().status().appliedIndex() >= committed);
     }
 

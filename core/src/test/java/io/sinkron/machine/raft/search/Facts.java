@@ -16,7 +16,6 @@ import java.util.Set;
 /**
  * The facts about a local state that are needed without its machine.
  *
- * @param readIndex of a leader: the index that it would give to a read
  * @param log the log in memory
  * @param thresholds of a leader, by peer: the rounds that answers are compared with
  * @param held messages that wait for the disk
@@ -25,7 +24,6 @@ record Facts(
         Role role,
         long term,
         long commit,
-        long readIndex,
         List<LogEntry> log,
         Disk disk,
         Server server,
@@ -50,7 +48,6 @@ record Facts(
                 raft.role(),
                 raft.term(),
                 raft.commitIndex(),
-                machine.isLeader() ? (long) StateHash.ask(replication(machine), "highestCommit") : 0,
                 machine.written().entries(),
                 machine.disk(),
                 raft.server(),

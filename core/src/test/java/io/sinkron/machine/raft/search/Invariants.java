@@ -30,9 +30,7 @@ final class Invariants {
         if (!before.isLeader()
                 && !after.isLeader()
                 && after.commit() > past.committed().size()) {
-            List<LogEntry> committed = after.log().subList(0, (int) after.commit());
-            commitIsOnAMajority(setup, after, Quorums.inForce(committed, setup, facts), facts);
-            onlyLeanEntriesAreCommittedFirst(setup, past, after, facts);
+            throw new Violation("R9: a follower is the first to commit " + after.commit());
         }
         if (after.commit() > 0) {
             next = oneSequenceOfCommitted(next, node, after);
@@ -66,25 +64,7 @@ final class Invariants {
         }
     }
 
-    /**
-     * A follower that commits entries before any leader commits only lean ones of its term. R16: the index of a read at
-     * that term's leader covers them.
-     */
-    private static void onlyLeanEntriesAreCommittedFirst(
-            Setup setup, History.Record past, Facts follower, Facts[] facts) {
-        for (LogEntry entry : follower.log().subList(past.committed().size(), (int) follower.commit())) {
-            if (!setup.isLean() || entry.kind() != LogEntry.Kind.COMMAND || entry.term() != follower.term()) {
-                throw new Violation("R9: a follower in term " + follower.term() + " is the first to commit " + entry);
-            }
-        }
-        for (Facts leader : facts) {
-            if (leader.isLeader() && leader.term() == follower.term() && leader.readIndex() < follower.commit()) {
-                throw new Violation("R16: reads at " + leader.readIndex() + ", committed is " + follower.commit());
-            }
-        }
-    }
-
-    /** R9, for the node that is the first to commit an index. */
+    /** R9. */
     private static void commitIsOnAMajority(Setup setup, Facts leader, Configuration configuration, Facts[] facts) {
         long index = leader.commit();
         long term = leader.log().get((int) index - 1).term();

@@ -27,50 +27,16 @@ class PlantedBugsAreFoundTest {
             Setup.of(Beginning.LED, 3, 2).changing(Change.SHRINK).delaying(0);
     private static final Setup GROWING =
             Setup.of(Beginning.LED, 3, 2).changing(Change.GROW).delaying(0);
-    private static final Setup LEAN =
-            Setup.of(Beginning.LED, 3, 2).with(1, 0, 0).lean();
-
-    static Stream<Arguments> leanBugs() {
-        return Stream.of(
-                bug(
-                        "a follower takes an offer before its own write",
-                        6,
-                        "Follower",
-                        "Math.min(offeredIndex, state.stream().durableIndex())",
-                        "Math.min(offeredIndex, log.lastIndex())",
-                        LEAN),
-                bug(
-                        "a leader offers what isn't on its disk",
-                        6,
-                        "LeanEntries",
-                        "state.stream().durableIndex()",
-                        "state.log().lastIndex()",
-                        LEAN),
-                bug(
-                        "two of four voters commit",
-                        6,
-                        "LeanEntries",
-                        "return isMajority && ",
-                        "return ",
-                        Setup.of(Beginning.LED, 4, 2).with(1, 0, 0).lean()),
-                bug(
-                        "an offer covers entries that aren't lean",
-                        12,
-                        "LeanEntries",
-                        " && lastOrdinary() <= state.commitIndex()",
-                        "",
-                        LEAN.changing(Change.SHRINK).delaying(0)),
-                bug(
-                        "a read misses what a follower has committed",
-                        6,
-                        "Replication",
-                        "Math.max(state.commitIndex(), lean.offered())",
-                        "state.commitIndex()",
-                        LEAN));
-    }
 
     static Stream<Arguments> bugs() {
         return Stream.of(
+                bug(
+                        "a notice tells of what isn't committed",
+                        6,
+                        "LeanEntries",
+                        "Math.min(state.commitIndex(), peer.next() - 1)",
+                        "peer.next() - 1",
+                        Setup.of(Beginning.LED, 3, 2).with(1, 0, 0).lean()),
                 bug(
                         "a vote is answered before it is durable",
                         8,
@@ -147,12 +113,6 @@ class PlantedBugsAreFoundTest {
 
     private static Arguments bug(String name, int steps, String file, String place, String instead, Setup setup) {
         return Arguments.of(name, steps, file, place, instead, setup);
-    }
-
-    @ParameterizedTest(name = "{0}: within {1} steps")
-    @MethodSource("leanBugs")
-    void theSearchFindsInLeanEntries(String name, int steps, String file, String place, String instead, Setup setup) {
-        theSearchFinds(name, steps, file, place, instead, setup);
     }
 
     @ParameterizedTest(name = "{0}: within {1} steps")

@@ -6,7 +6,6 @@ import io.sinkron.machine.raft.ConfigurationFormat;
 import io.sinkron.machine.raft.RaftMessage;
 import io.sinkron.spi.LogEntry;
 import java.lang.reflect.Field;
-import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -100,17 +99,6 @@ final class StateHash {
             Field field = owner.getClass().getDeclaredField(name);
             field.setAccessible(true);
             return field.get(owner);
-        } catch (ReflectiveOperationException e) {
-            throw new AssertionError(e);
-        }
-    }
-
-    /** The result of a method without parameters, by its name. */
-    static Object ask(Object owner, String name) {
-        try {
-            Method method = owner.getClass().getDeclaredMethod(name);
-            method.setAccessible(true);
-            return method.invoke(owner);
         } catch (ReflectiveOperationException e) {
             throw new AssertionError(e);
         }
