@@ -33,7 +33,7 @@ final class IdleClients {
     /** The pause after their calls, in which they stop renewing the leases of their copies. */
     private static final long IDLE_MILLIS = 12_000;
 
-    private static final int CALLERS = 16;
+    private static final int CALLERS = 32;
 
     /** Clients start in batches, because their threads share the processors with the members. */
     private static final int BATCH = 100;

@@ -36,7 +36,7 @@ public final class Report {
     private static final Path LOG = SCRATCH.resolve("systems.log");
 
     /** A measurement with processes of its own may take this multiple of a contender's patience. */
-    private static final int PART_PATIENCE = 3;
+    private static final int PART_PATIENCE = 4;
 
     private final boolean isShort;
     private final Effort effort;
