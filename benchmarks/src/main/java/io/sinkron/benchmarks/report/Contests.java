@@ -114,18 +114,18 @@ final class Contests {
 
     private Contest queues() {
         Entry ours = steady(Entry.of("Sinkron", ON_DISKS, Queues.Cycles.class, 1, 64, 256));
+        Entry onRedis = steady(Entry.of("Sinkron on Redis", IN_REDIS, Queues.InRedis.class, 1, 256));
         Entry redisson = steady(Entry.peer("Redisson with ack", IN_REDIS, "RedissonAcknowledged", 1, 64, 256));
         Entry synced = Entry.peer(
                 "Redisson with ack, appendfsync always", IN_SYNCED_REDIS, "RedissonAcknowledged$Synced", 1, 64);
-        Contest contest = new Contest(
+        return new Contest(
                 "queues",
                 "Send, receive and acknowledge a message of 100 bytes, 8 queues",
-                40,
-                List.of(ours, redisson, synced),
+                48,
+                List.of(ours, onRedis, redisson, synced),
                 List.of(
                         new Goal("queue cycles, 64 in flight", ours, redisson, 64, RATE, 0.8),
                         new Goal("queue cycles, 256 in flight", ours, redisson, 256, RATE, 2)));
-        return withInLong(contest, steady(Entry.of("Sinkron on Redis", IN_REDIS, Queues.InRedis.class, 1, 64, 256)));
     }
 
     private static Contest subscription() {

@@ -111,7 +111,7 @@ public final class Report {
             page.addCondition("Redis " + redis.version() + ".");
         }
         runContests(redis, directory);
-        if (!redis.uri().isEmpty() && isChosen("memory", false)) {
+        if (!redis.uri().isEmpty() && isChosen("memory", true)) {
             page.addMemory(RedisMemory.measure(redis.uri()));
         }
         page.addCondition("The run took " + elapsedSeconds() + " s.");
