@@ -122,6 +122,7 @@ final class Page {
 
     private static String circumstances(Outcome outcome) {
         return String.format(
+                Locale.ROOT,
                 "Warm-up: %s. The machine took %s to sync 4 KiB, and %s for a round trip over loopback.",
                 outcome.warmUpSeconds().entrySet().stream()
                         .map(jvm -> jvm.getKey() + " " + jvm.getValue() + " s")
