@@ -24,7 +24,7 @@ final class SharedNodes implements ParameterResolver {
 
     private static ThreeNodes start() {
         try {
-            return ThreeNodes.start();
+            return ThreeNodes.startWithLongLeases();
         } catch (Exception e) {
             throw new ParameterResolutionException("no cluster", e);
         }

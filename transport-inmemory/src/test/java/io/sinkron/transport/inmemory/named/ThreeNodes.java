@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
 
 /** Three whole nodes of one cluster in this process. */
 final class ThreeNodes implements AutoCloseable {
@@ -32,12 +33,20 @@ final class ThreeNodes implements AutoCloseable {
 
     /** The same with another answer to reads while a node is cut off. */
     static ThreeNodes start(PartitionPolicy policy) throws Exception {
+        return start(builder -> builder.partitionPolicy(policy));
+    }
+
+    /** The same with leases that outlast the pauses of a busy machine. A node whose lease ends drops its lines. */
+    static ThreeNodes startWithLongLeases() throws Exception {
+        return start(builder -> builder.leaseDuration(Duration.ofSeconds(10)));
+    }
+
+    private static ThreeNodes start(UnaryOperator<Sinkron.Builder> change) throws Exception {
         ThreeNodes three = new ThreeNodes();
         for (String name : NAMES) {
-            three.nodes.add(Sinkron.builder()
+            three.nodes.add(change.apply(Sinkron.builder())
                     .node(name)
                     .peers(NAMES)
-                    .partitionPolicy(policy)
                     .electionTimeout(ELECTION_TIMEOUT)
                     .transport(three.network.transport(NodeId.of(name)))
                     .volatileLog()
