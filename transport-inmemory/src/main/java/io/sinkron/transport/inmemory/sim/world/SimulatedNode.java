@@ -181,7 +181,7 @@ public final class SimulatedNode extends SimulatedHost {
         long now = world.scheduler().nowNanos();
         boot();
         if (recovered.incarnation() < incarnation) {
-            otherDisksStart = incarnation;
+            otherDisksStart = Math.max(otherDisksStart, incarnation);
         }
         incarnation = recovered.incarnation();
         if (snapshots.started()) {
@@ -383,11 +383,13 @@ public final class SimulatedNode extends SimulatedHost {
             if (latest < incarnation || isStopping()) {
                 return;
             }
-            if (latest == otherDisksStart && !node.isUnused()) {
-                // The leader had not heard of that start, so this one serves already. It stops, and its next start is
-                // renumbered.
+            if (latest <= otherDisksStart && !node.isUnused()) {
+                // The leader had not heard of that start, so this one serves already. It stops. A real transport greets
+                // all peers at the next start, which is renumbered then; here only a message would tell.
                 world.recorder().marks().reached("serving node stopped for a start with another disk");
+                storage.outnumber(latest);
                 crash(false);
+                world.scheduler().after(REPLACEMENT_NANOS, SimulatedNode.this::start);
                 return;
             }
             Violation.check(node.isUnused(), "I2 no start follows on one that serves", "node " + id() + ": " + latest);
