@@ -261,7 +261,7 @@ public final class EventLoop extends Loop<Node> implements Driver {
             return;
         }
         if (node.isUnused()) {
-            storage.writer().outnumber(latest);
+            storage.writer().outnumber(node.beyond(latest));
         } else {
             fail(
                     "another process with this node's name has taken its place, as start number " + latest

@@ -12,6 +12,7 @@ import io.sinkron.common.Command;
 import io.sinkron.common.Command.CommandBody;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.common.InvariantViolation;
+import io.sinkron.common.XxHash64;
 import io.sinkron.machine.cache.Lender;
 import io.sinkron.machine.cache.LineTable;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
@@ -101,6 +102,7 @@ import java.util.random.RandomGenerator;
  */
 public final class Node implements Machine {
     private static final long FAR_NANOS = 3_600_000_000_000L;
+    private static final long SKIPPED_STARTS = 100;
     private static final long TICK_PAUSE_NANOS = 10_000_000;
     private static final String TOO_LATE = "this node was busy or paused until the call's deadline";
     private static final long TOO_LATE_RETRY_MILLIS = 100;
@@ -248,6 +250,15 @@ public final class Node implements Machine {
      */
     public boolean isUnused() {
         return services.isUnused();
+    }
+
+    /**
+     * Returns the number to pass to {@link LogStore#outnumber} when a peer knows this later start. A lost disk may have
+     * had more starts than that peer has seen, and two starts with one number would get each other's answers. So the
+     * number skips those, by a distance that differs from start to start, and is less than a second of the wall clock.
+     */
+    public long beyond(long latest) {
+        return latest + SKIPPED_STARTS + Math.floorMod(XxHash64.hash(self.value(), incarnation), 8 * SKIPPED_STARTS);
     }
 
     /**

@@ -387,13 +387,13 @@ public final class SimulatedNode extends SimulatedHost {
                 // The leader had not heard of that start, so this one serves already. It stops. A real transport greets
                 // all peers at the next start, which is renumbered then; here only a message would tell.
                 world.recorder().marks().reached("serving node stopped for a start with another disk");
-                storage.outnumber(latest);
+                storage.outnumber(node.beyond(latest));
                 crash(false);
                 world.scheduler().after(REPLACEMENT_NANOS, SimulatedNode.this::start);
                 return;
             }
             Violation.check(node.isUnused(), "I2 no start follows on one that serves", "node " + id() + ": " + latest);
-            OptionalLong number = storage.outnumber(latest);
+            OptionalLong number = storage.outnumber(node.beyond(latest));
             after(0, () -> number.ifPresentOrElse(SimulatedNode.this::renumber, () -> crash(false)));
         }
 
