@@ -18,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** {@code kill -9} of the leader under load, through the two others: nothing acknowledged is lost, and the service is back soon. */
 @Tag("slow")
 class ProcessClusterTest {
-    private static final long LOAD_BEFORE_MILLIS = 1_500;
     private static final long LOAD_AFTER_MILLIS = 3_000;
 
     /** An election and the end of a lease take about 2 s. The rest is for a split vote, and for cold JVMs beside other tests. */
@@ -43,12 +42,12 @@ class ProcessClusterTest {
 
             LoadWorkers load = new LoadWorkers(survivors);
             load.start();
-            Thread.sleep(LOAD_BEFORE_MILLIS);
-            servers.kill(leader);
-            long killed = System.nanoTime();
             try {
-                load.assertServedAgain(killed, BACK_WITHIN_MILLIS);
+                load.awaitProgress();
+                servers.kill(leader);
+                load.assertServedAgain(System.nanoTime(), BACK_WITHIN_MILLIS);
                 Thread.sleep(LOAD_AFTER_MILLIS);
+                load.awaitProgress();
             } finally {
                 load.stop();
             }
