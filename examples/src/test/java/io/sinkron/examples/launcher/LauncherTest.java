@@ -8,6 +8,8 @@ import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Program;
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -20,6 +22,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.jar.Attributes;
 import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import java.util.stream.Stream;
@@ -105,29 +108,39 @@ class LauncherTest {
         return Program.startCommand(command, Map.of("JAVA_HOME", System.getProperty("java.home")));
     }
 
-    /** The runnable jar is built after the tests, and the JVM archives no classes from directories. */
+    /** The runnable jar is built after the tests. The JVM archives no classes from directories or from jars that a manifest names by URL. */
     private static void writeJar(Path jar) throws IOException {
-        Map<String, Path> files = new TreeMap<>();
+        Map<String, byte[]> files = new TreeMap<>();
         List<String> libraries = new ArrayList<>();
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             Path path = Path.of(entry);
-            if (Files.isRegularFile(path)) {
-                libraries.add(path.toUri().toString());
-            } else if (path.endsWith("classes")) {
-                try (Stream<Path> all = Files.walk(path)) {
-                    all.filter(Files::isRegularFile)
-                            .forEach(file -> files.put(path.relativize(file).toString(), file));
+            if (path.endsWith("classes")) {
+                collect(path, files);
+            } else if (path.getFileName().toString().matches("sinkron-.*(?<!-tests)\\.jar")) {
+                try (FileSystem module = FileSystems.newFileSystem(path)) {
+                    collect(module.getPath("/"), files);
                 }
+            } else if (Files.isRegularFile(path)) {
+                libraries.add(path.toUri().toString());
             }
         }
+        files.remove(JarFile.MANIFEST_NAME);
         Manifest manifest = new Manifest();
         manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
         manifest.getMainAttributes().put(Attributes.Name.MAIN_CLASS, Main.class.getName());
         manifest.getMainAttributes().put(Attributes.Name.CLASS_PATH, String.join(" ", libraries));
         try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar), manifest)) {
-            for (Map.Entry<String, Path> file : files.entrySet()) {
+            for (Map.Entry<String, byte[]> file : files.entrySet()) {
                 out.putNextEntry(new JarEntry(file.getKey()));
-                Files.copy(file.getValue(), out);
+                out.write(file.getValue());
+            }
+        }
+    }
+
+    private static void collect(Path folder, Map<String, byte[]> files) throws IOException {
+        try (Stream<Path> all = Files.walk(folder)) {
+            for (Path file : all.filter(Files::isRegularFile).toList()) {
+                files.put(folder.relativize(file).toString(), Files.readAllBytes(file));
             }
         }
     }
