@@ -104,6 +104,7 @@ final class CacheController {
             return;
         }
         calls.keep(call, deadline, this::expired);
+        call.halfTimeNanos = context.now + (deadline - context.now) / 2;
         if (call.isRead()) {
             capacity.regionOf(call.request.key()).counters.misses.increment();
         }
@@ -572,7 +573,7 @@ final class CacheController {
             reason = "this node has no lease";
         } else if (context.placement == null) {
             reason = "the cluster's view is changing";
-        } else if (capacity.isParked(call)) {
+        } else if (capacity.isParked(call) || call.wasParkedLong) {
             reason = "the cache is full of lines that can't leave";
         } else if (call.run != null) {
             reason = call.run.change == null
@@ -615,6 +616,7 @@ final class CacheController {
             place(unserved.poll());
         }
         for (PendingCall call = evictor.nextAdmitted(); call != null; call = evictor.nextAdmitted()) {
+            call.wasParkedLong = context.now - call.halfTimeNanos > 0;
             enter(evictor.open(call.request.key()), call);
         }
     }

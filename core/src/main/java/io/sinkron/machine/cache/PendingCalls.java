@@ -65,6 +65,10 @@ final class PendingCalls {
         Answer answer;
         /** The version that must be safe before it is answered. */
         long version;
+        /** Whether it has spent most of its time waiting for room. */
+        boolean wasParkedLong;
+        /** When half of its time is over. */
+        long halfTimeNanos;
         /** The last run of the application's function for it; null before the first. */
         Run run;
 

@@ -60,6 +60,8 @@ final class StateEncoder {
             "Capacity.evictingBytes",
             "Outbox.self",
             "PendingCall.timer",
+            "PendingCall.halfTimeNanos",
+            "PendingCall.wasParkedLong",
             "PendingCall.queue",
             "PendingCall.previous",
             "PendingCall.next",
