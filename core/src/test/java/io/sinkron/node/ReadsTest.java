@@ -15,6 +15,7 @@ import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueReply;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
+import io.sinkron.machine.raft.RaftOptions;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueInfo;
 import io.sinkron.spi.QueueOp;
@@ -116,6 +117,19 @@ class ReadsTest {
         group.heal(follower);
         group.advance(10 * SECOND);
         assertTrue(read(call).contains("me"));
+    }
+
+    @Test
+    void aReadForWhichTheLeaderHasNoRoomIsRepeatedSoon() {
+        NodeGroup small = new NodeGroup(
+                3, options -> NodeSnapshotTest.small(options, 1 << 20, RaftOptions.DEFAULT.withReads(false, 1)));
+        NodeId at = other(small.leader());
+        small.advance(SECOND);
+        small.step(small.leader(), new Call.Replicate(1_000_000, small.now() + SECOND, READ, 0));
+        long call = small.call(at, READ);
+        assertTrue(small.answer(call).isEmpty());
+        small.advance(SECOND / 20);
+        assertTrue(small.answer(call).isPresent());
     }
 
     @Test

@@ -619,7 +619,7 @@ public final class Node implements Machine {
         });
         effects.fetches().forEach(fetch -> outputs.add(new NodeEffect.ReadLog(fetch)));
         applier.committed(effects.committed());
-        reads.found(effects.reads());
+        reads.found(effects.reads(), now);
     }
 
     /** Applies one turn's page of entries; returns false if there were none. */

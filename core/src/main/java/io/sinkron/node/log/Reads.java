@@ -32,12 +32,15 @@ import java.util.TreeMap;
  *     leader known └─┴▶ REFUSED                      in any state: deadline ──▶ Unavailable
  * </pre>
  *
- * <p>A read is repeated if Raft refuses it, because there is no leader or the leader has changed, or if no answer
+ * <p>A read is repeated if Raft refuses it, because there is no leader or the leader has changed or is busy, or if no answer
  * comes. At its deadline it ends as {@code Unavailable}: a read has no effect, so its outcome is never unknown.
  *
  * <p>At most {@code openCalls} at once. Pure.
  */
 public final class Reads {
+    /** The pause after a known leader's first refusal of a read. It doubles, up to that for a read without an answer. */
+    private static final long FIRST_PAUSE_NANOS = 10_000_000;
+
     private final Raft raft;
     private final int maxOpen;
     private final long resendNanos;
@@ -64,6 +67,7 @@ public final class Reads {
         private final Asker asker;
         private long attempt;
         private boolean isRefused;
+        private long pauseNanos = FIRST_PAUSE_NANOS;
 
         Read(CommandBody command, Asker asker) {
             this.command = command;
@@ -94,7 +98,7 @@ public final class Reads {
     }
 
     /** Takes Raft's answers. Answers to reads that have ended or were repeated meanwhile are ignored. */
-    public void found(List<ReadDone> done) {
+    public void found(List<ReadDone> done, long now) {
         for (ReadDone answer : done) {
             Read read = asked.remove(answer.id());
             if (read == null) {
@@ -102,6 +106,10 @@ public final class Reads {
             }
             if (answer.index() == RaftEffects.REFUSED) {
                 read.isRefused = true;
+                if (raft.leader().isPresent() && read.pauseNanos < resendNanos) {
+                    open.retryAt(read, now + read.pauseNanos);
+                    read.pauseNanos *= 2;
+                }
             } else {
                 open.stopRetrying(read);
                 confirmed
