@@ -108,6 +108,10 @@ final class LifeCycle implements Activity {
             }));
         }
         caller.sleep(LEAVING_TIME);
+        // Each of the four views may wait for the lease of a client whose connection has broken.
+        if (run.has(Habit.BROKEN_CONNECTIONS) && missing(cluster).size() < leaving.size()) {
+            caller.sleep(LEAVING_TIME);
+        }
         if (areReady && !run.hasFaults() && !run.has(Habit.CRASHING) && !run.has(Habit.CLOSING_NODES)) {
             run.check(
                     Promise.VOTERS_LEAVE,
