@@ -28,7 +28,7 @@ class SnapshotSimulationTest {
     private static final long MILLI = 1_000_000;
     private static final long SNAPSHOT_AFTER_BYTES = 4_000;
     private static final int PIECE_BYTES = 256;
-    private static final int SEEDS = Effort.scale(6);
+    private static final int SEEDS = Effort.scale(12);
 
     /** The situations that must be reached. */
     private static final List<String> SITUATIONS = List.of(
