@@ -15,8 +15,11 @@ public final class FeatureLevel {
     /** The formats and rules of release 0.2.0. */
     public static final int V2 = 2;
 
+    /** The formats and rules of release 0.3.0. */
+    public static final int V3 = 3;
+
     /** The highest level that this release knows. */
-    public static final int HIGHEST = V2;
+    public static final int HIGHEST = V3;
 
     private FeatureLevel() {}
 
