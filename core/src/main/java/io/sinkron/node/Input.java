@@ -56,8 +56,9 @@ public sealed interface Input
      * @param connection above 0 and never used again; a client has chosen it in {@link NodeEffect.Connect}, a member's
      *     driver chooses it
      * @param address that of the other end, for people
+     * @param version the {@link io.sinkron.common.ClientVersion} of its messages
      */
-    record Connected(long connection, String address) implements Input {}
+    record Connected(long connection, String address, int version) implements Input {}
 
     /** A message of a connection, with its encoded size. It is dropped if the machine has closed the connection. */
     record Arrived(long connection, Message message, int bytes) implements Input {}

@@ -54,7 +54,7 @@ final class Connections implements Connection.Listener {
 
     @Override
     public void opened(Connection connection) {
-        link(connection).add(number -> new Input.Connected(number, connection.address()), 0);
+        link(connection).add(number -> new Input.Connected(number, connection.address(), connection.version()), 0);
         mailbox.wake();
     }
 

@@ -1,5 +1,6 @@
 package io.sinkron.wire;
 
+import io.sinkron.common.ClientVersion;
 import io.sinkron.machine.cache.LoanMessage;
 import io.sinkron.machine.client.ClientLimits;
 import io.sinkron.machine.client.ClientMessage;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class ClientWire implements MessageCodec {
     /** The versions that this release supports. A release keeps its predecessor's, so that the two work together. */
-    public static final VersionRange VERSIONS = new VersionRange(1, 1);
+    public static final VersionRange VERSIONS = new VersionRange(ClientVersion.V1, ClientVersion.HIGHEST);
 
     private static final int HELLO = 1;
     private static final int PING = 2;
@@ -56,7 +57,7 @@ public final class ClientWire implements MessageCodec {
     @Override
     public byte[] encode(Message message, int version) {
         check(version);
-        WireWriter out = new WireWriter(128);
+        WireWriter out = new WireWriter(128).upTo(ClientVersion.level(version));
         if (message instanceof LoanMessage m) {
             LoanWire.write(out, m);
         } else if (message instanceof ClientMessage.Propose m) {
@@ -129,7 +130,7 @@ public final class ClientWire implements MessageCodec {
     @Override
     public Message decode(ByteBuffer bytes, int version) throws MalformedMessageException {
         check(version);
-        WireReader in = new WireReader(bytes);
+        WireReader in = new WireReader(bytes).upTo(ClientVersion.level(version));
         int type = in.u8();
         Message message = type >= LoanWire.FIRST ? LoanWire.read(type, in) : read(type, in);
         in.end();

@@ -39,7 +39,7 @@ public final class MessageWire implements MessageCodec {
     @Override
     public byte[] encode(Message message, int version) {
         check(version);
-        WireWriter out = new WireWriter();
+        WireWriter out = new WireWriter().upTo(version);
         if (message instanceof ClusterMessage cluster) {
             ClusterWire.write(out, cluster, version);
         } else if (message instanceof LockMessage lock) {
@@ -57,7 +57,7 @@ public final class MessageWire implements MessageCodec {
     @Override
     public Message decode(ByteBuffer bytes, int version) throws MalformedMessageException {
         check(version);
-        WireReader in = new WireReader(bytes);
+        WireReader in = new WireReader(bytes).upTo(version);
         int type = in.u8();
         Message message;
         if (type < FIRST_CLUSTER) {

@@ -2,6 +2,7 @@ package io.sinkron.wire;
 
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.spi.MalformedMessageException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -24,6 +25,7 @@ public final class WireReader {
     private final NodeId[] recent = new NodeId[RECENT_NODES];
     private int recentAt;
     private boolean isLenient;
+    private int level = FeatureLevel.HIGHEST;
 
     /** Creates a reader of the bytes from the buffer's position to its limit. */
     public WireReader(ByteBuffer in) {
@@ -44,6 +46,17 @@ public final class WireReader {
     /** Whether {@link #lenient} was called. */
     boolean isLenient() {
         return isLenient;
+    }
+
+    /** Makes this reader read what was written with {@link WireWriter#upTo}. */
+    WireReader upTo(int highestLevel) {
+        level = highestLevel;
+        return this;
+    }
+
+    /** See {@link WireWriter#knows}. */
+    boolean knows(int wantedLevel) {
+        return level >= wantedLevel;
     }
 
     /** Returns the number of remaining bytes. */

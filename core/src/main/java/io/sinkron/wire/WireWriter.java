@@ -2,6 +2,7 @@ package io.sinkron.wire;
 
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
+import io.sinkron.common.FeatureLevel;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -19,6 +20,7 @@ public final class WireWriter {
 
     private byte[] buffer;
     private int size;
+    private int level = FeatureLevel.HIGHEST;
 
     /** Creates an empty writer with room for 256 bytes. */
     public WireWriter() {
@@ -28,6 +30,17 @@ public final class WireWriter {
     /** Creates an empty writer with this initial room. */
     public WireWriter(int capacity) {
         buffer = new byte[Math.max(16, capacity)];
+    }
+
+    /** Makes this writer write for a peer that knows the formats up to this feature level. */
+    WireWriter upTo(int highestLevel) {
+        level = highestLevel;
+        return this;
+    }
+
+    /** Whether the peer knows the formats of this feature level. Always true outside of messages. */
+    boolean knows(int wantedLevel) {
+        return level >= wantedLevel;
     }
 
     /** Returns the number of bytes written. */

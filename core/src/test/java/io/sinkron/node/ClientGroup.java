@@ -7,6 +7,7 @@ import io.sinkron.Answer;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus;
+import io.sinkron.common.ClientVersion;
 import io.sinkron.common.Command.CommandBody;
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.machine.client.ClientIds;
@@ -155,8 +156,8 @@ final class ClientGroup {
             this.client = client;
             this.atClient = atClient;
             pipes.put(number, this);
-            toMember.add(new Input.Connected(number, "address-" + number));
-            toClient.add(new Input.Connected(atClient, member.value()));
+            toMember.add(new Input.Connected(number, "address-" + number, ClientVersion.HIGHEST));
+            toClient.add(new Input.Connected(atClient, member.value(), ClientVersion.HIGHEST));
         }
 
         void send(Message message) {

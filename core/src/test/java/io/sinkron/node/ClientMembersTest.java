@@ -12,6 +12,7 @@ import io.sinkron.Refusal;
 import io.sinkron.cluster.MembershipChange;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.Setting;
+import io.sinkron.common.ClientVersion;
 import io.sinkron.machine.client.ClientIds;
 import io.sinkron.machine.client.ClientMessage;
 import io.sinkron.machine.cluster.ClusterAnswer;
@@ -130,7 +131,7 @@ class ClientMembersTest {
                     .mapToLong(effect -> ((NodeEffect.Connect) effect).connection())
                     .findFirst()
                     .orElseThrow();
-            client.step(new Input.Connected(connection, "n1"), now);
+            client.step(new Input.Connected(connection, "n1", ClientVersion.HIGHEST), now);
             client.step(new Input.Arrived(connection, new ClientMessage.Welcome(clusterId, 1, ours.status()), 1), now);
             client.step(new Input.Tick(now), now);
             List<NodeEffect> effects = client.effects(now);

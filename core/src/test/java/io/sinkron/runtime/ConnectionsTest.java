@@ -129,7 +129,7 @@ class ConnectionsTest {
         connections.closed(end, "reset");
         mailbox.deliver(machine, 10);
         connections.perform(new NodeEffect.Tell(7, ping));
-        assertEquals(List.of(new Input.Connected(7, "there"), new Input.Disconnected(7, "reset")), inputs);
+        assertEquals(List.of(new Input.Connected(7, "there", 1), new Input.Disconnected(7, "reset")), inputs);
         assertEquals(List.of(ping, ping, "flush"), end.done);
     }
 }

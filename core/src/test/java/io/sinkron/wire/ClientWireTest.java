@@ -1,9 +1,12 @@
 package io.sinkron.wire;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.sinkron.NodeId;
+import io.sinkron.common.ClientVersion;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.formats.ClientSamples;
 import io.sinkron.formats.Fuzzer;
 import io.sinkron.formats.Golden;
@@ -36,7 +39,10 @@ class ClientWireTest {
                 assertEquals(message, wire.decode(ByteBuffer.wrap(bytes), VERSION));
             }
         }
-        golden.check((name, bytes, level) -> wire.decode(ByteBuffer.wrap(bytes), ClientWire.VERSIONS.min()));
+        golden.check((name, bytes, level) -> {
+            int version = level == FeatureLevel.V2 ? ClientVersion.V1 : ClientVersion.V2;
+            assertArrayEquals(bytes, wire.encode(wire.decode(ByteBuffer.wrap(bytes), version), version));
+        });
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.sinkron.machine.client;
 
 import io.sinkron.NodeId;
 import io.sinkron.cluster.MembershipChange;
+import io.sinkron.common.ClientVersion;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueRequest;
 import io.sinkron.spi.QueueOp;
@@ -28,6 +29,11 @@ public sealed interface ClientRequest {
 
     /** Transfers the leadership. */
     record Transfer(Optional<NodeId> to) implements ClientRequest {}
+
+    /** Returns the first {@link ClientVersion} that has this request. A client refuses it at an older member. */
+    default int version() {
+        return ClientVersion.V1;
+    }
 
     /** Returns the operation on a queue; empty for all other requests. */
     default Optional<QueueOp> operation() {

@@ -106,7 +106,7 @@ public final class ClientNode implements Machine {
             requests.cancel(cancel.call());
             cache.cancel(cancel.call(), now);
         } else if (input instanceof Input.Connected connected) {
-            link.opened(connected.connection(), now);
+            link.opened(connected.connection(), connected.version(), now);
         } else if (input instanceof Input.Disconnected disconnected) {
             link.closed(disconnected.connection(), disconnected.reason(), now);
         } else if (input instanceof Input.PublishLocks) {

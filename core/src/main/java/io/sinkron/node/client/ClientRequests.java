@@ -2,6 +2,7 @@ package io.sinkron.node.client;
 
 import io.sinkron.Answer;
 import io.sinkron.Refusal;
+import io.sinkron.common.ClientVersion;
 import io.sinkron.common.Timers;
 import io.sinkron.machine.client.ClientLimits;
 import io.sinkron.machine.client.ClientMessage;
@@ -153,6 +154,13 @@ final class ClientRequests {
     }
 
     private void send(Open open, long now) {
+        if (open.request.version() > link.version()) {
+            String name = open.request.getClass().getSimpleName();
+            boolean mayHaveEffect = open.attempt > 1 && !isHarmless(open.request);
+            Refusal refusal = ClientVersion.tooLow(name, open.request.version(), link.version());
+            end(open, mayHaveEffect ? new Refusal.OutcomeUnknown(refusal.detail()) : refusal);
+            return;
+        }
         held.remove(open.id);
         sent.put(open.id, open);
         sentBytes += open.bytes;

@@ -6,6 +6,7 @@ import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus.StateUse;
 import io.sinkron.cluster.Settings;
 import io.sinkron.cluster.View;
+import io.sinkron.common.ClientVersion;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cache.LoanMessage;
 import io.sinkron.machine.client.ClientLimits;
@@ -84,6 +85,7 @@ final class MemberLink {
     private long clusterId;
     private long connection;
     private String address = "";
+    private int version = ClientVersion.HIGHEST;
     private long connectedNanos;
     private long readyUntilNanos;
 
@@ -141,6 +143,11 @@ final class MemberLink {
         return status;
     }
 
+    /** Returns the {@link ClientVersion} of the present or the last connection. */
+    int version() {
+        return version;
+    }
+
     /** Returns until when the client counts as ready. */
     long readyUntilNanos() {
         return readyUntilNanos;
@@ -190,8 +197,8 @@ final class MemberLink {
 
     // Inputs
 
-    void opened(long number, long now) {
-        if (!search.opened(number, now)) {
+    void opened(long number, int itsVersion, long now) {
+        if (!search.opened(number, itsVersion, now)) {
             return;
         }
         if (phase == Phase.SEARCHING) {
@@ -270,6 +277,7 @@ final class MemberLink {
             clusterId = welcome.clusterId();
             connection = number;
             address = found.address();
+            version = found.version();
             connectedNanos = now;
             liveness.connected(now);
             // The users send nothing before they know of the new member.

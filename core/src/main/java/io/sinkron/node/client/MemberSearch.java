@@ -57,14 +57,14 @@ final class MemberSearch {
     }
 
     /** @param sinceNanos when it has reached its stage */
-    private record Attempt(String address, Stage stage, long sinceNanos) {
+    private record Attempt(String address, Stage stage, int version, long sinceNanos) {
         long endNanos() {
             return sinceNanos + (stage == Stage.GREETED ? 2 * ClientLimits.GREETING_NANOS : OPEN_NANOS);
         }
     }
 
     /** An attempt that a member has accepted. */
-    record Found(String address, long greetedNanos) {}
+    record Found(String address, int version, long greetedNanos) {}
 
     MemberSearch(ClientOptions options, RandomGenerator random, Outputs outputs, long now) {
         this.options = options;
@@ -120,13 +120,14 @@ final class MemberSearch {
     }
 
     void connect(String address, long now) {
-        attempts.put(++lastConnection, new Attempt(address, Stage.OPENING, now));
+        attempts.put(++lastConnection, new Attempt(address, Stage.OPENING, 0, now));
         outputs.add(new NodeEffect.Connect(lastConnection, address));
     }
 
     /** Notes that a connection has opened; returns false if it is no attempt. */
-    boolean opened(long connection, long now) {
-        return attempts.computeIfPresent(connection, (number, old) -> new Attempt(old.address, Stage.OPEN, now))
+    boolean opened(long connection, int version, long now) {
+        return attempts.computeIfPresent(
+                        connection, (number, old) -> new Attempt(old.address, Stage.OPEN, version, now))
                 != null;
     }
 
@@ -138,7 +139,7 @@ final class MemberSearch {
             }
             outputs.add(new NodeEffect.Tell(connection, new ClientMessage.Hello(options.self())));
             pingAtNanos = now + PING_NANOS;
-            return new Attempt(attempt.address, Stage.GREETED, now);
+            return new Attempt(attempt.address, Stage.GREETED, attempt.version, now);
         });
     }
 
@@ -150,7 +151,7 @@ final class MemberSearch {
         }
         attempts.remove(connection);
         end();
-        return Optional.of(new Found(attempt.address, attempt.sinceNanos));
+        return Optional.of(new Found(attempt.address, attempt.version, attempt.sinceNanos));
     }
 
     /** Closes all attempts, and forgets their failures. */

@@ -30,6 +30,10 @@ final class ServedClient {
 
     final long connection;
     final String address;
+
+    /** The {@link io.sinkron.common.ClientVersion} of its messages. */
+    final int version;
+
     private final Outputs outputs;
 
     /** The open calls, by the client's ids. */
@@ -75,9 +79,10 @@ final class ServedClient {
     /** @param answer the number of the answer in its connection, from 1 */
     record Unconfirmed(long answer, long call, long bytes) {}
 
-    ServedClient(long connection, String address, Outputs outputs) {
+    ServedClient(long connection, String address, int version, Outputs outputs) {
         this.connection = connection;
         this.address = address;
+        this.version = version;
         this.outputs = outputs;
     }
 

@@ -103,7 +103,7 @@ public final class ServedClients implements Outputs.Clients {
     }
 
     public void connected(Input.Connected opened, long now) {
-        ServedClient client = new ServedClient(opened.connection(), opened.address(), outputs);
+        ServedClient client = new ServedClient(opened.connection(), opened.address(), opened.version(), outputs);
         client.heardNanos = now;
         connections.put(client.connection, client);
         if (connections.size() > MAX_CLIENTS) {

@@ -49,7 +49,7 @@ final class NumberedConnections implements Connection.Listener {
 
     @Override
     public void opened(Connection connection) {
-        mailbox.accept(new Input.Connected(numberOf(connection), connection.address()));
+        mailbox.accept(new Input.Connected(numberOf(connection), connection.address(), connection.version()));
     }
 
     @Override

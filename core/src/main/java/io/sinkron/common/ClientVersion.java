@@ -1,0 +1,39 @@
+package io.sinkron.common;
+
+import io.sinkron.Refusal;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The versions of the messages between clients and members. A connection has the highest one that both ends know,
+ * whatever the cluster's {@link FeatureLevel} is.
+ */
+@NullMarked
+public final class ClientVersion {
+    /** The messages of release 0.2.0. */
+    public static final int V1 = 1;
+
+    /** The messages of release 0.3.0. */
+    public static final int V2 = 2;
+
+    /** The highest version that this release knows. */
+    public static final int HIGHEST = V2;
+
+    private ClientVersion() {}
+
+    /** Returns the highest feature level of the release that has introduced a version. */
+    public static int level(int version) {
+        return version == V1 ? FeatureLevel.V2 : FeatureLevel.V3;
+    }
+
+    /**
+     * Returns the refusal of a call that the client's member doesn't know.
+     *
+     * @param call the name of the call, for people
+     */
+    public static Refusal.BadRequest tooLow(String call, int needed, int present) {
+        return new Refusal.BadRequest(
+                call,
+                call + " needs version " + needed + " of the clients' messages, and this client's member has version "
+                        + present + ": update the members to the release of this client");
+    }
+}
