@@ -47,6 +47,7 @@ public final class Api implements Handler {
         new QueueRoutes(node.queues(), node.queues().clientQueues()).addTo(routes);
         new CacheRoutes(node).addTo(routes);
         new ClusterRoutes(cluster).addTo(routes);
+        new RingRoute(node).addTo(routes);
         new EventRoutes(cluster, peers).addTo(routes);
         new MetricsRoute(node).addTo(routes);
         StaticFiles dashboard = new StaticFiles();

@@ -23,6 +23,7 @@ import io.sinkron.examples.http.Router;
 import io.sinkron.examples.json.JsonObject;
 import io.sinkron.examples.json.JsonWriter;
 import io.sinkron.queue.QueueSettings;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -226,9 +227,25 @@ final class CacheRoutes {
         return all;
     }
 
+    /** Lines are listed after an id, so this begins after the greatest text that is less than the id. */
+    private boolean hasLine(String id) {
+        byte[] bytes = id.getBytes(StandardCharsets.UTF_8);
+        int last = bytes.length - 1;
+        byte[] before = Arrays.copyOf(bytes, bytes[last] == 0 ? last : last + 2);
+        if (bytes[last] != 0) {
+            before[last]--;
+            before[last + 1] = (byte) 0xFF;
+        }
+        return node.cacheLines(Bytes.wrap(before), 1).stream()
+                .anyMatch(line -> line.id().equals(Bytes.wrap(bytes)));
+    }
+
     private Pending<Response> lines(Request request) {
         int limit = Input.limit(request);
-        List<CacheLine> found = node.cacheLines(Bytes.utf8(Input.after(request)), limit + 1);
+        String after = QueryName.of(request, "after")
+                .resolve(id -> Pending.of(hasLine(id)))
+                .join();
+        List<CacheLine> found = node.cacheLines(Bytes.utf8(after), limit + 1);
         List<CacheLine> lines = found.subList(0, Math.min(limit, found.size()));
         Metrics.Cache stats = node.metrics().cache();
         return Pending.of(Response.ok(w -> {

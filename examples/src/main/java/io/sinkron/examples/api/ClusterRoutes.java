@@ -1,6 +1,5 @@
 package io.sinkron.examples.api;
 
-import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.ClusterMember;
@@ -9,7 +8,6 @@ import io.sinkron.cluster.ClusterService;
 import io.sinkron.cluster.MembershipChange;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.cluster.NodeStatus.StateUse;
-import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.Role;
 import io.sinkron.cluster.Settings;
 import io.sinkron.cluster.StateContents;
@@ -27,7 +25,7 @@ import io.sinkron.transport.netty.NettyTransportOptions;
 import java.util.List;
 import java.util.Optional;
 
-/** {@code /cluster}, {@code /cluster/members}, {@code /cluster/leader}, {@code /cluster/upgrade}, {@code /cluster/backup}, {@code /cluster/settings}, {@code /ring} and {@code /health}. */
+/** {@code /cluster}, {@code /cluster/members}, {@code /cluster/leader}, {@code /cluster/upgrade}, {@code /cluster/backup}, {@code /cluster/settings} and {@code /health}. */
 final class ClusterRoutes {
     private static final int MAX_ADDRESS_BYTES = 512;
 
@@ -46,7 +44,6 @@ final class ClusterRoutes {
                 .route("GET", "/cluster/backup", this::backup)
                 .route("GET", "/cluster/settings", request -> Pending.of(settings(cluster.settings())))
                 .route("PUT", "/cluster/settings/{name}", this::set)
-                .route("GET", "/ring", this::ring)
                 .route("GET", "/health/live", request -> Pending.of(Response.ok(w -> w.text("status", "live"))))
                 .route("GET", "/health/ready", this::ready);
     }
@@ -184,41 +181,6 @@ final class ClusterRoutes {
         } catch (IllegalArgumentException e) {
             throw ProblemException.badRequest(field, e.getMessage());
         }
-    }
-
-    private Pending<Response> ring(Request request) {
-        Optional<String> queue = request.query("queue", Input.MAX_NAME_BYTES);
-        Optional<String> key = request.query("key", Input.MAX_NAME_BYTES);
-        if (queue.isPresent() && key.isPresent()) {
-            throw ProblemException.badRequest("key", "Only one of 'queue' and 'key' may be given");
-        }
-        Ring ring = cluster.ring();
-        Optional<String> name = queue.or(() -> key);
-        String part = queue.isPresent() ? "queue" : "key";
-        if (name.isPresent() && name.get().isEmpty()) {
-            throw ProblemException.badRequest(part, "'" + part + "' must not be empty");
-        }
-        if (ring.isEmpty()) {
-            throw new ProblemException(Problem.unavailable("no view", "No node is live yet", 1));
-        }
-        queue.ifPresent(text -> Input.checkQueue("queue", text));
-        return Pending.of(Response.ok(w -> {
-            w.integer("epoch", ring.epoch());
-            if (name.isPresent()) {
-                owner(w, ring, Bytes.utf8(name.get()));
-            } else {
-                w.object("shares", out -> ring.shares().forEach((node, share) -> out.number(node.value(), share)));
-            }
-        }));
-    }
-
-    private static void owner(JsonWriter out, Ring ring, Bytes key) {
-        out.text("owner", ring.owner(key).value())
-                .texts(
-                        "preference",
-                        ring.preference(key, ring.members().size()).stream()
-                                .map(NodeId::value)
-                                .toList());
     }
 
     private Pending<Response> ready(Request request) {

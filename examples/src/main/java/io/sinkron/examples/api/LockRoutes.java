@@ -1,5 +1,6 @@
 package io.sinkron.examples.api;
 
+import io.sinkron.CallOptions;
 import io.sinkron.examples.http.Pending;
 import io.sinkron.examples.http.Request;
 import io.sinkron.examples.http.Response;
@@ -17,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** {@code /locks}, {@code /locks-graph} and {@code /ticks}. */
 final class LockRoutes {
@@ -153,9 +156,10 @@ final class LockRoutes {
     }
 
     private Pending<Response> list(Request request) {
-        String prefix = request.query("prefix", Input.MAX_NAME_BYTES).orElse("");
-        return Pending.of(administration.locksAsync(
-                        prefix, Input.after(request), Input.limit(request), Input.options(request)))
+        return page(
+                        request,
+                        administration::locksAsync,
+                        page -> page.locks().stream().map(lock -> lock.lock()))
                 .map(page -> {
                     int count = Input.fitting(
                             page.locks(),
@@ -169,11 +173,35 @@ final class LockRoutes {
     }
 
     private Pending<Response> ticks(Request request) {
-        String prefix = request.query("prefix", Input.MAX_NAME_BYTES).orElse("");
-        return Pending.of(administration.ticksAsync(
-                        prefix, Input.after(request), Input.limit(request), Input.options(request)))
+        return page(
+                        request,
+                        administration::ticksAsync,
+                        page -> page.ticks().stream().map(tick -> tick.name()))
                 .map(page -> Response.ok(
                         w -> QueueJson.next(w.objects("ticks", page.ticks(), LockJson::tick), page.next())));
+    }
+
+    /** A list of names in order. */
+    private interface Listing<P> {
+        CompletableFuture<P> page(String prefix, String after, int limit, CallOptions options);
+    }
+
+    /** Reads the page that {@code prefix}, {@code after} and {@code limit} name. */
+    private static <P> Pending<P> page(Request request, Listing<P> list, Function<P, Stream<String>> names) {
+        QueryName prefixes = QueryName.of(request, "prefix");
+        QueryName afters = QueryName.of(request, "after");
+        int limit = Input.limit(request);
+        Budget budget = new Budget(Input.options(request));
+        Function<String, Pending<List<String>>> first = prefix -> Pending.of(list.page(prefix, "", 1, budget.left()))
+                .map(page -> names.apply(page).toList());
+        return prefixes.resolve(prefix -> first.apply(prefix).map(found -> !found.isEmpty()))
+                .then(prefix -> {
+                    // The last name of the page before may be gone, but the prefix tells how this caller writes a plus.
+                    Pending<String> start = prefix.equals(prefixes.withSpaces())
+                            ? afters.resolve(after -> first.apply(after).map(found -> found.contains(after)))
+                            : Pending.of(afters.withPluses());
+                    return start.then(after -> Pending.of(list.page(prefix, after, limit, budget.left())));
+                });
     }
 
     private Pending<Response> forgetTick(Request request) {

@@ -241,30 +241,21 @@ final class QueueRoutes {
         return Pending.of(queues.statusAsync(queue, options)).map(now -> Response.ok(w -> QueueJson.status(w, now)));
     }
 
-    private Pending<Response> list(Request request) {
-        int limit = Input.limit(request, MAX_QUEUES, MAX_QUEUES);
-        return Pending.of(queues.queuesAsync(Input.after(request), limit, Input.options(request)))
-                .map(page -> Response.ok(
-                        w -> QueueJson.next(w.objects("queues", page.queues(), QueueJson::status), page.next())));
+    /** Returns whether a queue of this name is known to exist. */
+    static Pending<Boolean> exists(QueueService queues, String name, Budget budget) {
+        return Pending.of(name)
+                .then(queue -> Pending.of(queues.statusAsync(queue, budget.left())))
+                .map(status -> true)
+                .recover(absent -> false);
     }
 
-    /** The time limit of a request that makes several calls: what is left of it. Immutable. */
-    private static final class Budget {
-        private static final Duration LEAST = Duration.ofMillis(1);
-
-        private final CallOptions options;
-        private final long endNanos;
-
-        /** @param options how a single call would be made; its time begins now */
-        Budget(CallOptions options) {
-            this.options = options;
-            this.endNanos = System.nanoTime() + options.timeout().toNanos();
-        }
-
-        /** How the next call is made. */
-        CallOptions left() {
-            Duration left = Duration.ofNanos(endNanos - System.nanoTime());
-            return options.within(left.compareTo(LEAST) < 0 ? LEAST : left);
-        }
+    private Pending<Response> list(Request request) {
+        int limit = Input.limit(request, MAX_QUEUES, MAX_QUEUES);
+        Budget budget = new Budget(Input.options(request));
+        return QueryName.of(request, "after")
+                .resolve(name -> exists(queues, name, budget))
+                .then(after -> Pending.of(queues.queuesAsync(after, limit, budget.left())))
+                .map(page -> Response.ok(
+                        w -> QueueJson.next(w.objects("queues", page.queues(), QueueJson::status), page.next())));
     }
 }

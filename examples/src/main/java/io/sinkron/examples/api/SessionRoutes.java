@@ -66,9 +66,12 @@ final class SessionRoutes {
     }
 
     private Pending<Response> list(Request request) {
-        String after = Input.after(request);
+        QueryName afters = QueryName.of(request, "after");
         int limit = Input.limit(request, MAX_SESSIONS, MAX_SESSIONS);
-        return Pending.of(administration.sessionsAsync(Input.options(request))).map(all -> page(all, after, limit));
+        return Pending.of(administration.sessionsAsync(Input.options(request)))
+                .then(all -> afters.resolve(id -> Pending.of(
+                                all.stream().anyMatch(each -> each.session().equals(id))))
+                        .map(after -> page(all, after, limit)));
     }
 
     /** @param all in order of their ids */

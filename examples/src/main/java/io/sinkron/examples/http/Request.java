@@ -81,8 +81,7 @@ public final class Request {
 
     private static Map<String, String> query(String raw) {
         Map<String, String> query = new LinkedHashMap<>();
-        // Browsers and HTTP libraries encode a query as a form: a plus is a space.
-        for (String pair : raw.replace('+', ' ').split("&", -1)) {
+        for (String pair : raw.split("&", -1)) {
             int equals = pair.indexOf('=');
             String name = equals < 0 ? pair : pair.substring(0, equals);
             String value = equals < 0 ? "" : pair.substring(equals + 1);
@@ -147,12 +146,17 @@ public final class Request {
         return value;
     }
 
-    /** Returns a decoded query parameter, which must not exceed the given bytes. */
+    /** Returns a decoded query parameter, which must not exceed the given bytes. As in a form, a plus is a space. */
     public Optional<String> query(String name, int maxBytes) {
+        return query(name, maxBytes, ' ');
+    }
+
+    /** Returns a decoded query parameter in which a plus stands for the given character. */
+    public Optional<String> query(String name, int maxBytes, char plus) {
         if (!rawQuery.containsKey(name)) {
             return Optional.empty();
         }
-        String value = decoded(name, rawQuery.get(name));
+        String value = decoded(name, rawQuery.get(name).replace('+', plus));
         int size = value.getBytes(StandardCharsets.UTF_8).length;
         if (size > maxBytes) {
             throw ProblemException.badRequest(name, "'" + name + "' has " + size + " bytes, it may have " + maxBytes);

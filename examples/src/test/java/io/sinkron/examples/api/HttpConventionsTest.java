@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.CallOptions;
+import io.sinkron.cluster.Ring;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
 import io.sinkron.examples.testkit.LocalNodes;
@@ -15,6 +17,7 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -52,6 +55,73 @@ class HttpConventionsTest {
         assertEquals(
                 List.of("a+b"), node.call("GET", "/locks?prefix=a%2B").body().findValuesAsText("lock"));
         node.call("GET", "/locks/a+b?stale=True").is(200);
+    }
+
+    @Test
+    void aPlusInAPrefixIsAPlusWhereOnlyThatFindsALock() {
+        String acquire =
+                "{'mode':'shared','session':'" + node.call("POST", "/sessions").text("session") + "'}";
+        for (String lock : List.of("c++1", "c++2", "c++3")) {
+            node.call("POST", "/locks/" + lock + "/acquire", acquire).is(200);
+        }
+        assertEquals(List.of("c++1", "c++2", "c++3"), listed("/locks?prefix=c+", "lock"));
+        assertEquals(List.of("c++2"), listed("/locks?after=c++1&limit=1", "lock"));
+        assertEquals(List.of("c++3"), listed("/locks?prefix=c+&after=c++2x", "lock"), "a released lock ends a page");
+        assertEquals(List.of(), listed("/locks?prefix=c%20", "lock"));
+    }
+
+    @Test
+    void aPlusIsAPlusWhereOnlyThatFindsATick() {
+        for (String job : List.of("t+1", "t+2")) {
+            nodes.library().locks().runOnce(job, 1, lock -> {});
+        }
+        assertEquals(List.of("t+1", "t+2"), listed("/ticks?prefix=t+", "name"));
+        assertEquals(List.of("t+2"), listed("/ticks?after=t+1", "name"));
+    }
+
+    @Test
+    void aPageBeginsAfterTheNameThatExists() {
+        for (String name : List.of("p%201", "p%202", "p+1", "p+2", "p+3", "p+4")) {
+            node.call("PUT", "/queues/" + name).is(200);
+            node.call("POST", "/cache/" + name, VALUE).is(200);
+        }
+        assertEquals(List.of("p 2"), listed("/queues?after=p+1&limit=1", "queue"));
+        assertEquals(List.of("p+4"), listed("/queues?after=p+3&limit=1", "queue"));
+        assertEquals(List.of("p 2"), listed("/cache?after=p+1&limit=1", "key"));
+        assertEquals(List.of("p+4"), listed("/cache?after=p+3&limit=1", "key"));
+        for (String id : List.of("s+1", "s+2")) {
+            nodes.library()
+                    .locks()
+                    .clientSessions()
+                    .openAsync(id, Duration.ofMinutes(1), "", CallOptions.DEFAULT)
+                    .join();
+        }
+        assertEquals("s+2", listed("/sessions?after=s+1", "session").get(0));
+    }
+
+    @Test
+    void theRingNamesTheOwnerOfTheNameThatExists() {
+        Ring ring = nodes.library().cluster().ring();
+        String name = Stream.iterate("r+", text -> text + "r")
+                .filter(text -> !ring.owner(text).equals(ring.owner(text.replace('+', ' '))))
+                .findFirst()
+                .orElseThrow();
+        String ofSpace = ring.owner(name.replace('+', ' ')).value();
+        for (String part : List.of("queue", "key")) {
+            String path = part.equals("queue") ? "/queues/" : "/cache/";
+            String body = part.equals("queue") ? "{}" : VALUE;
+            String method = part.equals("queue") ? "PUT" : "POST";
+            String query = "/ring?" + part + "=" + name;
+            assertEquals(List.of(ofSpace), listed(query, "owner"));
+            node.call(method, path + name, body).is(200);
+            assertEquals(List.of(ring.owner(name).value()), listed(query, "owner"));
+            node.call(method, path + name.replace("+", "%20"), body).is(200);
+            assertEquals(List.of(ofSpace), listed(query, "owner"));
+        }
+    }
+
+    private static List<String> listed(String target, String field) {
+        return node.call("GET", target).is(200).body().findValuesAsText(field);
     }
 
     @Test
