@@ -60,6 +60,7 @@ class CallContractTest {
             "close",
             "config",
             "elect",
+            "findings",
             "getIfLocal",
             "giveBack",
             "isReady",

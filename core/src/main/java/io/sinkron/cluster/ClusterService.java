@@ -1,12 +1,16 @@
 package io.sinkron.cluster;
 
 import io.sinkron.CallOptions;
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
+import io.sinkron.ServiceKind;
 import io.sinkron.SinkronException;
 import io.sinkron.Subscription;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -58,13 +62,7 @@ public interface ClusterService {
      *     leader, or is a client without a member
      */
     default int tolerableFailures() {
-        NodeStatus status = status();
-        boolean hasNoMember = status.memberState() == NodeStatus.MemberState.CLIENT
-                && status.heard().isEmpty();
-        return status.leader().isEmpty() || hasNoMember
-                ? 0
-                : status.group()
-                        .tolerableFailures(id -> status.view().member(id).isPresent());
+        return status().tolerableFailures();
     }
 
     /**
@@ -249,8 +247,37 @@ public interface ClusterService {
     /** {@return whether this node can serve: it belongs to the cluster, knows a leader, has a valid lease, and its stores answered last time} For readiness probes. */
     boolean isReady();
 
-    /** {@return what this node waits for before it can serve, for people; empty if {@link #isReady}} */
+    /**
+     * Returns whether this node can serve one service, whatever the others do. For example, locks are ready while Redis
+     * is away. Use it for the readiness probe of an application that needs only some services.
+     *
+     * @param service the service
+     * @return whether no critical {@linkplain #findings finding} concerns the service
+     */
+    default boolean isReady(ServiceKind service) {
+        Objects.requireNonNull(service, "service");
+        return findings().stream().noneMatch(finding -> finding.stops(service));
+    }
+
+    /** {@return the messages of the critical {@linkplain #findings findings}, for people; empty if {@link #isReady()}} */
     List<String> reasonsNotReady();
+
+    /**
+     * Returns what is wrong at this node, or is about to be. Some findings concern the whole cluster, and every node
+     * lists them. Others, such as a full disk, are listed only where they occur. So monitor all nodes.
+     *
+     * <pre>{@code
+     * node.cluster().findings().forEach(finding -> System.out.println(finding.severity() + " " + finding));
+     * }</pre>
+     *
+     * @return the findings, the worst first; empty if all is well
+     * @see FindingCode
+     */
+    default List<Finding> findings() {
+        return reasonsNotReady().stream()
+                .map(reason -> FindingCode.NO_LEASE.finding(reason, reason))
+                .toList();
+    }
 
     /**
      * {@return what happened at this node in the last 15 minutes, the oldest first: changes of the leader, the view, the lease and the members, snapshots, troubles of the disk} At most

@@ -125,6 +125,14 @@ public record NodeStatus(
         return leaseEndNanos - now > 0;
     }
 
+    /** {@return how many more members may fail, as {@link ClusterService#tolerableFailures} explains} */
+    public int tolerableFailures() {
+        boolean hasNoMember = memberState == MemberState.CLIENT && heard.isEmpty();
+        return leader.isEmpty() || hasNoMember
+                ? 0
+                : group.tolerableFailures(id -> view.member(id).isPresent());
+    }
+
     /**
      * The use of the replicated state's budget, by messages, cache memory, locks, sessions, and all that is remembered for repeated requests. Immutable.
      *

@@ -18,6 +18,8 @@ public interface ClientDriver {
             connection(of);
         } else if (effect instanceof NodeEffect.Publish publish) {
             publish(publish.event());
+        } else if (effect instanceof NodeEffect.OfFinding of) {
+            finding(of);
         } else if (effect instanceof NodeEffect.Loss loss) {
             lost(loss);
         } else if (effect instanceof NodeEffect.Compute compute) {
@@ -31,6 +33,9 @@ public interface ClientDriver {
 
     /** Performs a {@link NodeEffect.Publish}. */
     void publish(NodeEvent event);
+
+    /** Changes the list of findings. No machine reads that list, so a driver need not keep it. */
+    default void finding(NodeEffect.OfFinding effect) {}
 
     void lost(NodeEffect.Loss loss);
 

@@ -1,6 +1,8 @@
 package io.sinkron.node;
 
 import io.sinkron.Answer;
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.common.Command.CommandId;
@@ -118,6 +120,19 @@ public sealed interface NodeEffect {
 
     /** Stops the node for good, because its start options don't fit its cluster. */
     record Stop(String reason) implements NodeEffect {}
+
+    /** Changes the node's list of findings. */
+    sealed interface OfFinding extends NodeEffect {}
+
+    /**
+     * Lists a finding, in place of one with the same code and subject.
+     *
+     * @param isEvent whether it tells of a past event, and ends by itself; any other stays until a {@link Resolve}
+     */
+    record Report(Finding finding, boolean isEvent) implements OfFinding {}
+
+    /** Ends a finding, if it is listed. */
+    record Resolve(FindingCode code, String subject) implements OfFinding {}
 
     /** Publishes an event to the listeners. */
     record Publish(NodeEvent event) implements NodeEffect {}

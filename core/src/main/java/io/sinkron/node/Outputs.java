@@ -1,6 +1,8 @@
 package io.sinkron.node;
 
 import io.sinkron.Answer;
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.NodeEvent;
@@ -98,6 +100,21 @@ public final class Outputs {
     public void publish(NodeEvent event) {
         effects.add(new NodeEffect.Publish(event));
         clients.ifPresent(served -> served.published(event));
+    }
+
+    /** Lists a finding until it is {@linkplain #resolve resolved}, in place of one with the same code and subject. */
+    public void report(Finding finding) {
+        effects.add(new NodeEffect.Report(finding, false));
+    }
+
+    /** Lists a finding about a past event. It ends by itself, some minutes after the last such event. */
+    public void happened(Finding finding) {
+        effects.add(new NodeEffect.Report(finding, true));
+    }
+
+    /** Ends a finding, if it is listed. */
+    public void resolve(FindingCode code, String subject) {
+        effects.add(new NodeEffect.Resolve(code, subject));
     }
 
     public void add(NodeEffect effect) {

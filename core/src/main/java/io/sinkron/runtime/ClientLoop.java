@@ -1,11 +1,13 @@
 package io.sinkron.runtime;
 
+import io.sinkron.Finding;
 import io.sinkron.Metrics;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.node.client.ClientNode;
 import io.sinkron.node.client.ClientOptions;
 import io.sinkron.spi.Transport;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.NullMarked;
@@ -59,8 +61,10 @@ public final class ClientLoop extends Loop<ClientNode> {
     }
 
     @Override
-    List<String> troubles() {
-        return node.reasonsNotReady(SystemClock.nanos());
+    List<Finding> presentFindings() {
+        List<Finding> present = new ArrayList<>(StatusFindings.ofClient(node, SystemClock.nanos()));
+        present.addAll(Findings.of(transport));
+        return present;
     }
 
     @Override

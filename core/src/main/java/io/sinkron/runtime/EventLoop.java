@@ -1,6 +1,7 @@
 package io.sinkron.runtime;
 
 import io.sinkron.Answer;
+import io.sinkron.Finding;
 import io.sinkron.Metrics;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.NodeStatus;
@@ -128,11 +129,12 @@ public final class EventLoop extends Loop<Node> implements Driver {
     }
 
     @Override
-    List<String> troubles() {
+    List<Finding> presentFindings() {
         NodeStatus now = status();
-        List<String> reasons = new ArrayList<>(LocalNode.reasonsNotReady(now, SystemClock.nanos()));
-        reasons.addAll(stores.troubles(now.settings()));
-        return reasons;
+        List<Finding> present = new ArrayList<>(StatusFindings.ofMember(now, SystemClock.nanos()));
+        present.addAll(stores.findings(now.settings()));
+        present.addAll(Findings.of(parts.transport()));
+        return present;
     }
 
     @Override
@@ -160,7 +162,8 @@ public final class EventLoop extends Loop<Node> implements Driver {
         }
         if (now - clocksComparedNanos >= REPORT_NANOS) {
             compareClocks();
-            node.step(new Input.StoreTroubles(stores.troubles(status().settings())), SystemClock.nanos());
+            List<String> troubles = Findings.reasonsNotReady(stores.findings(status().settings()));
+            node.step(new Input.StoreTroubles(troubles), SystemClock.nanos());
         }
     }
 

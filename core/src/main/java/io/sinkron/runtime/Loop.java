@@ -1,6 +1,8 @@
 package io.sinkron.runtime;
 
 import io.sinkron.Answer;
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.Subscription;
@@ -63,6 +65,7 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
     final Connections connections = new Connections(mailbox, this::turnHere);
     final NodeLog log;
     final Meters meters = new Meters();
+    final Findings findings = new Findings(SystemClock::nanos);
     volatile M node;
     volatile boolean isHandingOver;
 
@@ -92,7 +95,7 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
         this.self = node.status().self();
         this.name = "sinkron-" + self;
         this.events = new Events(platform);
-        this.log = new NodeLog(self, platform, this::reasonsNotReady);
+        this.log = new NodeLog(self, platform, this::findings);
         this.ticker = new Ticker(name + "-ticker", node.lines());
         this.loopThread = new LoopThread(this::run, name);
         mailbox.reader(loopThread);
@@ -101,8 +104,8 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
     /** Runs one turn: {@link #step}, and its effects. */
     abstract void turn();
 
-    /** Returns why the machine or its parts don't serve, for people. */
-    abstract List<String> troubles();
+    /** Returns the findings that can be read from the machine's status and from the adapters. Thread-safe. */
+    abstract List<Finding> presentFindings();
 
     /** Closes the transport and all else that the loop owns, after the last turn. */
     abstract void closeParts();
@@ -155,15 +158,26 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
     }
 
     @Override
-    public List<String> reasonsNotReady() {
-        List<String> reasons = new ArrayList<>(0);
+    public List<Finding> findings() {
         if (stopped.isDone()) {
-            reasons.add("the node has stopped");
-        } else if (isHandingOver) {
-            reasons.add("this node is stopping");
+            return List.of(StatusFindings.STOPPED);
         }
-        reasons.addAll(troubles());
-        return reasons;
+        List<Finding> present = new ArrayList<>(0);
+        if (isHandingOver) {
+            present.add(FindingCode.NODE_STOPPING.finding("this node is stopping"));
+        }
+        present.addAll(presentFindings());
+        return findings.list(present);
+    }
+
+    @Override
+    public void happened(Finding finding) {
+        findings.happened(finding);
+    }
+
+    @Override
+    public void finding(NodeEffect.OfFinding effect) {
+        findings.perform(effect);
     }
 
     @Override
@@ -281,6 +295,7 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
     }
 
     private Optional<Flushed> handOver(Duration patience) {
+        log.beginsToStop();
         isHandingOver = true;
         CompletableFuture<Answer> future = new CompletableFuture<>();
         long id = nextCall();
@@ -311,6 +326,7 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
     }
 
     private void finish() {
+        log.beginsToStop();
         ticker.stop();
         closeParts();
         events.close();
@@ -353,9 +369,7 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
 
     @Override
     public void publish(NodeEvent event) {
-        if (event instanceof NodeEvent.LineIncoherent incoherent) {
-            LOG.error("a cache line is incoherent, which is a defect: {}", incoherent.finding());
-        }
+        findings.published(event);
         meters.published(event);
         log.event(event, SystemClock.nanos());
         events.publish(event, System.currentTimeMillis());

@@ -1,14 +1,12 @@
 package io.sinkron.runtime;
 
+import io.sinkron.Finding;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.NodeEvent;
-import io.sinkron.cluster.NodeStatus.StateUse;
 import io.sinkron.lock.LockOwner;
 import io.sinkron.spi.LogStore;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -21,46 +19,42 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs the life of a node in a few lines for operators: the reasons for a delayed start, when it serves, leaders,
- * arriving and leaving nodes, lost leases, and why it stops. A thread of its own writes the lines, because a log's
+ * arriving and leaving nodes, its findings, and why it stops. A thread of its own writes the lines, because a log's
  * destination may block; lines that exceed the buffer are dropped. Thread-safe.
  */
 final class NodeLog {
     private static final Logger LOG = LoggerFactory.getLogger("io.sinkron.node");
     private static final long WAITING_NANOS = TimeUnit.SECONDS.toNanos(10);
-    private static final long REPEAT_NANOS = TimeUnit.HOURS.toNanos(1);
+    private static final long FINDINGS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long DROPPED_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int MAX_LINES_WAITING = 1_024;
     private static final long MEBIBYTE = 1 << 20;
 
     private final NodeId self;
-    private final Supplier<List<String>> reasonsNotReady;
+    private final Supplier<List<Finding>> findings;
+    private final FindingLog findingLog = new FindingLog(this::warn, this::info);
     private final long waitingNanos;
     private final Platform platform;
     private final Platform.Pool writer;
     private SortedSet<NodeId> live = new TreeSet<>();
     private Optional<NodeId> leader = Optional.empty();
-    private boolean wasReady;
-    private boolean isLeaving;
-    private boolean hasStopped;
+    private volatile boolean hasServed;
+    private volatile boolean isLeaving;
+    private volatile boolean hasStopped;
     private volatile boolean isClient;
-    private long leaseLostNanos;
+    private Runnable cancelWatch = () -> {};
     private long droppedCount;
     private long droppedNanos;
 
-    /** The last warning for each node whose disk fails. */
-    private final Map<NodeId, Warned> warned = new HashMap<>();
-
-    private record Warned(String cause, long at) {}
-
-    NodeLog(NodeId self, Platform platform, Supplier<List<String>> reasonsNotReady) {
-        this(self, platform, reasonsNotReady, WAITING_NANOS);
+    NodeLog(NodeId self, Platform platform, Supplier<List<Finding>> findings) {
+        this(self, platform, findings, WAITING_NANOS);
     }
 
     /** @param waitingNanos how often a node that isn't ready yet logs the reasons */
-    NodeLog(NodeId self, Platform platform, Supplier<List<String>> reasonsNotReady, long waitingNanos) {
+    NodeLog(NodeId self, Platform platform, Supplier<List<Finding>> findings, long waitingNanos) {
         this.self = self;
         this.waitingNanos = waitingNanos;
-        this.reasonsNotReady = reasonsNotReady;
+        this.findings = findings;
         this.platform = platform;
         this.writer = platform.pool("sinkron-" + self + "-log", 1, MAX_LINES_WAITING);
     }
@@ -77,17 +71,6 @@ final class NodeLog {
         write(() -> LOG.info("Node {} {}", self, text));
     }
 
-    /** Logs repeated failures for the same reason only once in {@link #REPEAT_NANOS}. */
-    private void warnOnce(NodeId failing, String reason, String text, long now) {
-        // Ignores numbers, because the same problem names another offset or file at each attempt.
-        String cause = reason.replaceAll("[0-9]+", "");
-        Warned last = warned.get(failing);
-        if (last == null || !last.cause().equals(cause) || now - last.at() >= REPEAT_NANOS) {
-            warned.put(failing, new Warned(cause, now));
-            warn(text);
-        }
-    }
-
     void warn(String text) {
         write(() -> LOG.warn("Node {} {}", self, text));
     }
@@ -98,19 +81,47 @@ final class NodeLog {
                 : recovered.headers().lastIndex();
         info("starts in cluster '" + cluster + "'" + (last == 0 ? " with an empty log" : ", its log ends at " + last));
         platform.after(waitingNanos, this::stillWaiting);
+        watchLater();
     }
 
     void startsAsClient(String cluster, List<String> servers) {
         isClient = true;
         info("starts as a client of cluster '" + cluster + "' at " + servers);
         platform.after(waitingNanos, this::stillWaiting);
+        watchLater();
     }
 
-    private synchronized void stillWaiting() {
-        if (!wasReady && !hasStopped) {
-            info("waits: " + String.join("; ", reasonsNotReady.get()));
+    private void stillWaiting() {
+        List<String> reasons = Findings.reasonsNotReady(findings.get());
+        if (!hasServed && !hasStopped) {
+            info("waits: " + FindingLog.oneLine(String.join("; ", reasons)));
             platform.after(waitingNanos, this::stillWaiting);
         }
+    }
+
+    private synchronized void watchLater() {
+        if (!hasStopped) {
+            cancelWatch = platform.after(FINDINGS_NANOS, () -> {
+                watchLater();
+                compareFindings();
+            });
+        }
+    }
+
+    /** Holds no lock while it reads the findings, because adapters have locks of their own. */
+    private void compareFindings() {
+        long now = platform.nanos();
+        boolean hadServed = hasServed;
+        List<Finding> present = findings.get();
+        if (!isLeaving) {
+            findingLog.compare(present, hadServed, now);
+        }
+    }
+
+    /** Logs the findings for the last time, because a node that stops loses its lease on purpose. */
+    void beginsToStop() {
+        compareFindings();
+        isLeaving = true;
     }
 
     synchronized void leaves() {
@@ -121,21 +132,25 @@ final class NodeLog {
     synchronized void stops() {
         if (!hasStopped) {
             hasStopped = true;
+            cancelWatch.run();
             info("has stopped");
         }
     }
 
     /** Takes an event of the node; most events are not logged. */
-    synchronized void event(NodeEvent event, long now) {
+    void event(NodeEvent event, long now) {
+        tell(event, now);
+        if (event instanceof NodeEvent.LeaseLost || event instanceof NodeEvent.LeaseGained) {
+            compareFindings(); // a lease may be back before the next regular look
+        }
+    }
+
+    private synchronized void tell(NodeEvent event, long now) {
         if (event instanceof NodeEvent.Connected connected) {
             info("is a client of " + connected.member() + " at " + connected.address());
-            wasReady = true;
+            hasServed = true;
         } else if (event instanceof NodeEvent.Disconnected left) {
             info("leaves member " + left.member() + ": " + left.reason());
-            if (wasReady) {
-                wasReady = false;
-                platform.after(waitingNanos, this::stillWaiting);
-            }
         } else if (!isClient) { // the members log the cluster's story
             eventOfMember(event, now);
         }
@@ -156,19 +171,9 @@ final class NodeLog {
             }
         } else if (event instanceof NodeEvent.ViewChanged changed && changed.active()) {
             comeAndGo(changed.view().members().stream().map(Member::id).collect(Collectors.toCollection(TreeSet::new)));
-        } else if (event instanceof NodeEvent.LeaseGained) {
-            info(
-                    wasReady
-                            ? "has its lease again after " + TimeUnit.NANOSECONDS.toMillis(now - leaseLostNanos) + " ms"
-                            : "is ready");
-            wasReady = true;
-        } else if (event instanceof NodeEvent.LeaseLost) {
-            leaseLostNanos = now;
-            if (!hasStopped && !isLeaving) {
-                warn("has lost its lease and serves no queues and caches until it hears from a leader again. If"
-                        + " this repeats, look for pauses (garbage collection, a throttled container) and for lost"
-                        + " connections");
-            }
+        } else if (event instanceof NodeEvent.LeaseGained && !hasServed) {
+            info("is ready");
+            hasServed = true;
         } else if (event instanceof NodeEvent.MembersChanged changed) {
             info("knows the members " + changed.group().memberAddresses());
         } else if (event instanceof NodeEvent.SettingsDiffer differ) {
@@ -185,51 +190,6 @@ final class NodeLog {
                     + quoted(expired.firstLock())
                     + (expired.holds() > 1 ? " and " + (expired.holds() - 1) + " more" : "")
                     + ". Check whether its process has died, was paused or was cut off");
-        } else if (event instanceof NodeEvent.StateFilling filling) {
-            warn(text(filling.use()) + ". It holds " + filling.use().contents().describe());
-        } else if (event instanceof NodeEvent.IdsForgotten forgotten) {
-            warn("has forgotten " + forgotten.count()
-                    + " deduplication ids or idempotency keys early, because they may take only a third of the state's budget of "
-                    + mebibytes(forgotten.use().budgetBytes()) + ": a send that is repeated after more than "
-                    + forgotten.remembered().toSeconds()
-                    + " s is stored again. Shorten the deduplication window of busy queues, or raise the budget. The state holds "
-                    + forgotten.use().contents().describe());
-        } else if (event instanceof NodeEvent.DiskRoom room) {
-            if (room.bytes() < MEBIBYTE) {
-                warn("has a full disk: the cluster refuses what adds. Free space on the disk, or enlarge it");
-            } else if (room.bytes() < room.heapBytes()) {
-                warn("has little room on its disk, enough for a replicated state of " + mebibytes(room.bytes())
-                        + "; the cluster refuses what adds beyond that. Free space on the disk, or enlarge it");
-            } else {
-                info("has enough room on its disk again");
-            }
-        } else if (event instanceof NodeEvent.MemberTooSmall small) {
-            warn("doesn't take " + small.member() + " in: the replicated state occupies "
-                    + mebibytes(small.stateBytes()) + ", and " + small.member() + " has "
-                    + mebibytes(small.budgetBytes()) + " for it. Start " + small.member()
-                    + " with more heap (-Xmx) or a greater state budget");
-        } else if (event instanceof NodeEvent.Removed && !isLeaving) {
-            warn("doesn't belong to the cluster any more and serves nothing: stop it");
-        } else if (event instanceof NodeEvent.SnapshotFailed failed) {
-            warnOnce(
-                    self,
-                    failed.reason(),
-                    "cannot write a snapshot: " + failed.reason() + ". Its log has grown to "
-                            + failed.logBytes() / MEBIBYTE
-                            + " MiB since the last one and keeps growing until a snapshot"
-                            + " can be written: free space on its disk, or replace the disk",
-                    now);
-        } else if (event instanceof NodeEvent.SnapshotRefused refused) {
-            warnOnce(
-                    refused.follower(),
-                    refused.reason(),
-                    (refused.follower().equals(self)
-                                    ? "cannot write the leader's snapshot"
-                                    : "leads, and " + refused.follower() + " cannot write its snapshot")
-                            + " at index " + refused.index() + ", " + refused.bytes() / MEBIBYTE + " MiB: "
-                            + refused.reason() + ". Node " + refused.follower() + " stays behind until it can: free at"
-                            + " least that much space on its disk, or replace the disk",
-                    now);
         } else if (event instanceof NodeEvent.SnapshotTaken taken) {
             info(
                     taken.bytes() == 0
@@ -248,27 +208,8 @@ final class NodeLog {
                 + (holders.size() > 1 ? " and " + (holders.size() - 1) + " more" : "");
     }
 
-    /** A name that a client chose must not begin a line of its own. */
     private static String quoted(String name) {
-        return "'" + name.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", " ") + "'";
-    }
-
-    private static String text(StateUse use) {
-        if (use.budgetBytes() < MEBIBYTE) {
-            return "refuses new messages and longer cache values: the disk of a member has no room for them";
-        }
-        String numbers = mebibytes(use.bytes()) + " of " + mebibytes(use.budgetBytes());
-        return use.isFull()
-                ? "refuses new messages and longer cache values: the replicated state has reached its budget, "
-                        + numbers
-                        + ". Let consumers take messages, delete what isn't needed, or give every node more heap and disk space"
-                : "has " + use.percent() + " % of the replicated state's budget in use, " + numbers
-                        + ". At the budget new messages and cache values are refused: look for queues"
-                        + " without consumers";
-    }
-
-    private static String mebibytes(long bytes) {
-        return bytes / MEBIBYTE + " MiB";
+        return "'" + FindingLog.oneLine(name) + "'";
     }
 
     private void comeAndGo(SortedSet<NodeId> now) {

@@ -1,6 +1,7 @@
 package io.sinkron.runtime;
 
 import io.sinkron.Answer;
+import io.sinkron.Finding;
 import io.sinkron.Subscription;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus;
@@ -46,6 +47,9 @@ public interface Port {
 
     /** Returns the node's last known status. */
     NodeStatus status();
+
+    /** Lists a finding about a past event. It ends by itself, some minutes after the last such event. */
+    void happened(Finding finding);
 
     /** Records how long a lock of this process was held. */
     void lockWasHeld(long nanos);

@@ -1,7 +1,10 @@
 package io.sinkron.runtime;
 
 import io.sinkron.Answer;
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.Refusal;
+import io.sinkron.ServiceKind;
 import io.sinkron.cluster.Setting;
 import io.sinkron.cluster.Settings;
 import io.sinkron.common.InvariantViolation;
@@ -11,23 +14,18 @@ import io.sinkron.node.Input;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.node.StoreAnswer;
 import io.sinkron.node.StoreRequest;
+import io.sinkron.spi.Adapter;
 import io.sinkron.spi.MemoryStore;
 import io.sinkron.spi.QueueStore;
 import io.sinkron.spi.StoreException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Calls the external stores for the node and returns their answers to the loop. */
 final class StoreCalls {
-    private static final Logger LOG = LoggerFactory.getLogger(StoreCalls.class);
-    private static final long LOG_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
-
     private final Optional<QueueStore> queueStore;
     private final Optional<MemoryStore> memoryStore;
     private final Mailbox mailbox;
@@ -37,7 +35,6 @@ final class StoreCalls {
     /** Why the last call failed; empty if it did not. */
     private volatile String failure = "";
 
-    private OptionalLong loggedAt = OptionalLong.empty();
     private int level;
 
     StoreCalls(Optional<QueueStore> queueStore, Optional<MemoryStore> memoryStore, Mailbox mailbox, Platform platform) {
@@ -45,37 +42,39 @@ final class StoreCalls {
         this.memoryStore = memoryStore;
         this.mailbox = mailbox;
         this.queues = new StoreGate(
-                "store of the queues",
                 id -> queueStore.orElseThrow().belongsTo(id),
                 Mailbox.step(new Input.StoreReached(Setting.EXTERNAL_QUEUES)),
                 mailbox,
                 platform);
         this.memory = new StoreGate(
-                "memory of the cache",
                 id -> memoryStore.orElseThrow().belongsTo(id),
                 Mailbox.step(new Input.StoreReached(Setting.EXTERNAL_MEMORY)),
                 mailbox,
                 platform);
     }
 
-    /** Returns the problems of the stores that the cluster uses; empty if there are none. Thread-safe. */
-    List<String> troubles(Settings settings) {
-        List<String> troubles = new ArrayList<>(3);
+    /** Returns the findings of the stores that the cluster uses. Thread-safe. */
+    List<Finding> findings(Settings settings) {
+        List<Finding> findings = new ArrayList<>(0);
         if (settings.is(Setting.EXTERNAL_QUEUES)) {
-            add(queues.trouble(), troubles);
+            queueStore.ifPresent(store -> add(store, queues, ServiceKind.QUEUES, findings));
         }
         if (settings.is(Setting.EXTERNAL_MEMORY)) {
-            add(memory.trouble(), troubles);
+            memoryStore.ifPresent(store -> add(store, memory, ServiceKind.CACHES, findings));
         }
-        if (troubles.isEmpty() && !failure.isEmpty()) {
-            add(failure, troubles);
-        }
-        return troubles;
+        return findings;
     }
 
-    private static void add(String trouble, List<String> troubles) {
-        if (!trouble.isEmpty() && !troubles.contains(trouble)) {
-            troubles.add(trouble);
+    /** A store that knows why it can't serve says it better than the failure of a call does. */
+    private void add(Adapter store, StoreGate gate, ServiceKind service, List<Finding> findings) {
+        List<Finding> own = Findings.of(store).stream()
+                .filter(finding -> finding.services().contains(service))
+                .toList();
+        own.forEach(finding -> findings.add(finding.withServices(Set.of(service))));
+        String refusal = gate.trouble();
+        String trouble = refusal.isEmpty() ? failure : refusal;
+        if (!trouble.isEmpty() && own.stream().noneMatch(finding -> finding.stops(service))) {
+            findings.add(FindingCode.STORE_UNAVAILABLE.finding(trouble).withServices(Set.of(service)));
         }
     }
 
@@ -97,8 +96,7 @@ final class StoreCalls {
         StoreGate gate = request.place() == Setting.EXTERNAL_QUEUES ? queues : memory;
         gate.call(() -> ask(request))
                 .whenComplete((answer, error) -> mailbox.put((node, now) -> node.step(
-                        new Input.Stored(
-                                call, error == null ? answered(request, answer) : answerFor(request, error, now)),
+                        new Input.Stored(call, error == null ? answered(request, answer) : answerFor(request, error)),
                         now)));
     }
 
@@ -130,14 +128,14 @@ final class StoreCalls {
         return answer;
     }
 
-    private Answer answerFor(StoreRequest request, Throwable error, long now) {
+    private Answer answerFor(StoreRequest request, Throwable error) {
         if (request instanceof StoreRequest.Queue
                 && Failures.cause(error) instanceof StoreException known
                 && known.refusesCluster()) {
             return new Refusal.Unavailable(known.getMessage(), 1_000);
         }
         if (isOperation(request)) {
-            failed(error, now);
+            failure = reason(error);
         }
         return new StoreAnswer.Failed(isOperation(request) && isMaybeApplied(error), reason(error));
     }
@@ -145,14 +143,6 @@ final class StoreCalls {
     /** Listings have no effect, and don't decide whether the node is ready. */
     private static boolean isOperation(StoreRequest request) {
         return request instanceof StoreRequest.Queue || request instanceof StoreRequest.Memory;
-    }
-
-    private void failed(Throwable error, long now) {
-        failure = reason(error);
-        if (loggedAt.isEmpty() || now - loggedAt.getAsLong() >= LOG_PAUSE_NANOS) {
-            loggedAt = OptionalLong.of(now);
-            LOG.warn("Queues or caches can't serve: {}", failure);
-        }
     }
 
     private QueueStore queueStore() {

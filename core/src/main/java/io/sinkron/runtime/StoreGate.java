@@ -12,8 +12,6 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Lets calls through to an external store once the store has confirmed that it belongs to this cluster, because
@@ -22,10 +20,8 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class StoreGate {
-    private static final Logger LOG = LoggerFactory.getLogger(StoreGate.class);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final String name;
     private final LongFunction<CompletionStage<Void>> store;
     private final Mailbox.Task opened;
     private final Mailbox mailbox;
@@ -41,19 +37,12 @@ final class StoreGate {
     /**
      * Creates a closed gate.
      *
-     * @param name the store's name for the log
      * @param store asks the store whether it belongs to the cluster with this id
      * @param opened tells the node that the gate has opened
      * @param mailbox returns the answers to the loop
      */
-    StoreGate(
-            String name,
-            LongFunction<CompletionStage<Void>> store,
-            Mailbox.Task opened,
-            Mailbox mailbox,
-            Platform platform) {
+    StoreGate(LongFunction<CompletionStage<Void>> store, Mailbox.Task opened, Mailbox mailbox, Platform platform) {
         this.platform = platform;
-        this.name = name;
         this.store = store;
         this.opened = opened;
         this.mailbox = mailbox;
@@ -112,10 +101,7 @@ final class StoreGate {
             refusal = cause instanceof StoreException known && known.refusesCluster()
                     ? known
                     : new StoreException(reason, false);
-            if (!reason.equals(trouble)) {
-                trouble = reason;
-                LOG.warn("The {} can't be used: {}", name, trouble);
-            }
+            trouble = reason;
             platform.after(RETRY_NANOS, () -> mailbox.put((n, later) -> ask(id)));
         }
         for (Consumer<Boolean> call : waiting) {

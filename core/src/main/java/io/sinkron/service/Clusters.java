@@ -1,6 +1,7 @@
 package io.sinkron.service;
 
 import io.sinkron.CallOptions;
+import io.sinkron.Finding;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.Subscription;
@@ -26,6 +27,7 @@ import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.node.Call;
 import io.sinkron.node.NodeOptions;
 import io.sinkron.runtime.EventLoop;
+import io.sinkron.runtime.Findings;
 import io.sinkron.runtime.LocalNode;
 import io.sinkron.runtime.SnapshotLoans;
 import java.io.InputStream;
@@ -246,7 +248,12 @@ public final class Clusters implements ClusterService {
 
     @Override
     public List<String> reasonsNotReady() {
-        return node.reasonsNotReady();
+        return Findings.reasonsNotReady(findings());
+    }
+
+    @Override
+    public List<Finding> findings() {
+        return node.findings();
     }
 
     @Override

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
  * The main memory behind the coherent cache. Each operation is atomic; the fence and the version are compared in the same step.
  * Fails as {@link QueueStore} does, with {@link StoreException} only. Thread-safe and bounded.
  */
-public interface MemoryStore extends AutoCloseable {
+public interface MemoryStore extends Adapter, AutoCloseable {
     /**
      * Asks whether this store is the cluster's, as {@link QueueStore#belongsTo} does. By default it agrees.
      *

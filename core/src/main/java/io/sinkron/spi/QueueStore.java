@@ -19,7 +19,7 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>Thread-safe. Bounded: what exceeds the adapter's bound of outstanding calls fails at once, not applied.
  */
-public interface QueueStore extends AutoCloseable {
+public interface QueueStore extends Adapter, AutoCloseable {
     /**
      * Asks whether this store belongs to the cluster; a store without an owner belongs to it from now on. Nothing else is asked of the store before it has agreed.
      *

@@ -10,7 +10,7 @@ import java.util.Objects;
  * Carries messages between nodes, best effort: it may lose, delay, duplicate and reorder them, and the machines survive all four.
  * It never delivers a message that was not sent, never changes one, and names the sender truthfully.
  */
-public interface Transport extends AutoCloseable {
+public interface Transport extends Adapter, AutoCloseable {
     /**
      * Gives the members' addresses that the application has configured for the node. Called once, before all other methods. An adapter with addresses of its own may ignore this.
      *

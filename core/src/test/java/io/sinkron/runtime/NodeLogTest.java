@@ -7,6 +7,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.sinkron.CallOptions;
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.cluster.Member;
@@ -23,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -76,7 +79,7 @@ class NodeLogTest {
         NodeLog log = new NodeLog(
                 N1,
                 new SystemPlatform("test"),
-                () -> List.of("no leader is known", "not heard from yet: [n2]"),
+                () -> List.of(FindingCode.NO_LEADER.finding("no leader is known; not heard from yet: [n2]")),
                 1_000_000);
         log.starts("shop", emptyDisk());
         assertNext("Node n1 starts in cluster 'shop' with an empty log");
@@ -86,27 +89,9 @@ class NodeLogTest {
     }
 
     @Test
-    void aFailedSnapshotIsLoggedOncePerCause() throws Exception {
-        NodeLog log = new NodeLog(N1, new SystemPlatform("test"), List::of, NEVER);
-        log.event(full(1), 0);
-        log.event(full(2), TimeUnit.SECONDS.toNanos(5));
-        log.event(new NodeEvent.SnapshotRefused(N1, 900, 64 << 20, "Input/output error"), 0);
-        log.event(new NodeEvent.SnapshotFailed(128 << 20, "No space left on device"), 0);
-        log.event(full(720), TimeUnit.HOURS.toNanos(1));
-        String advice = " stays behind until it can: free at least that much space on its disk, or replace the disk";
-        String refused = "Node n1 leads, and n2 cannot write its snapshot at index 900, 64 MiB: ";
-        assertNext(refused + "no space for snapshot-1.tmp. Node n2" + advice);
-        assertNext("Node n1 cannot write the leader's snapshot at index 900, 64 MiB: Input/output error. Node n1"
-                + advice);
-        assertNext(
-                "Node n1 cannot write a snapshot: No space left on device. Its log has grown to 128 MiB since the last"
-                        + " one and keeps growing until a snapshot can be written: free space on its disk, or replace the disk");
-        assertNext(refused + "no space for snapshot-720.tmp. Node n2" + advice);
-    }
-
-    @Test
     void aNodeThatLeavesDoesNotWarnOfItsRemoval() throws Exception {
-        NodeLog log = new NodeLog(N1, new SystemPlatform("test"), List::of, NEVER);
+        List<Finding> removed = List.of(FindingCode.REMOVED.finding("removed"));
+        NodeLog log = new NodeLog(N1, new SystemPlatform("test"), () -> removed, NEVER);
         log.leaves();
         log.event(new NodeEvent.LeaseLost(), 0);
         log.event(new NodeEvent.Removed(), 0);
@@ -115,13 +100,10 @@ class NodeLogTest {
         assertNext("Node n1 has stopped");
     }
 
-    private static NodeEvent full(int attempt) {
-        return new NodeEvent.SnapshotRefused(N2, 900, 64 << 20, "no space for snapshot-" + attempt + ".tmp");
-    }
-
     @Test
     void aDayOfANodeIsAFewLines() throws Exception {
-        NodeLog log = new NodeLog(N1, new SystemPlatform("test"), List::of, NEVER);
+        AtomicReference<List<Finding>> findings = new AtomicReference<>(List.of());
+        NodeLog log = new NodeLog(N1, new SystemPlatform("test"), findings::get, NEVER);
         log.starts("shop", emptyDisk());
         log.event(new NodeEvent.LeaderChanged(Optional.of(N2), 1), 0);
         log.event(new NodeEvent.ViewChanged(view(1, N1, N2), false), 0);
@@ -130,8 +112,10 @@ class NodeLogTest {
         log.event(new NodeEvent.LineInvalidated(io.sinkron.Bytes.utf8("key")), 0);
         log.event(new NodeEvent.ViewChanged(view(2, N1), true), 0);
         log.event(new NodeEvent.SnapshotTaken(900, 64 << 20), 0);
+        findings.set(List.of(FindingCode.NO_LEASE.finding("this node has no valid lease")));
         log.event(new NodeEvent.LeaseLost(), 0);
-        log.event(new NodeEvent.LeaseGained(), TimeUnit.MILLISECONDS.toNanos(1_500));
+        findings.set(List.of());
+        log.event(new NodeEvent.LeaseGained(), 0);
         log.stops();
         assertNext("Node n1 starts in cluster 'shop' with an empty log");
         assertNext("Node n1 follows n2, term 1");
@@ -139,8 +123,8 @@ class NodeLogTest {
         assertNext("Node n1 is ready");
         assertNext("Node n1 sees [n1] live; gone: [n2]");
         assertNext("Node n1 has taken a snapshot at index 900, 64 MiB");
-        assertEquals(true, lines.poll(10, TimeUnit.SECONDS).startsWith("Node n1 has lost its lease"));
-        assertNext("Node n1 has its lease again after 1500 ms");
+        assertEquals(true, lines.poll(10, TimeUnit.SECONDS).startsWith("Node n1 finds [no-lease] this node has no"));
+        assertEquals(true, lines.poll(10, TimeUnit.SECONDS).startsWith("Node n1 no longer finds [no-lease] after "));
         assertNext("Node n1 has stopped");
     }
 

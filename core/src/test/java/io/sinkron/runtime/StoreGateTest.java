@@ -21,7 +21,6 @@ class StoreGateTest {
     private final List<String> done = new ArrayList<>();
     private final Mailbox inputs = new Mailbox(10, System::nanoTime);
     private final StoreGate gate = new StoreGate(
-            "store",
             id -> {
                 assertEquals(7, id);
                 CompletableFuture<Void> answer = new CompletableFuture<>();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Answer;
 import io.sinkron.CallOptions;
+import io.sinkron.Finding;
 import io.sinkron.IndeterminateException;
 import io.sinkron.Subscription;
 import io.sinkron.UnavailableException;
@@ -145,6 +146,11 @@ class OperationTest {
 
         @Override
         public NodeStatus status() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void happened(Finding finding) {
             throw new UnsupportedOperationException();
         }
 

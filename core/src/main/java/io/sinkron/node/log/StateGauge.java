@@ -1,5 +1,6 @@
 package io.sinkron.node.log;
 
+import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus.StateUse;
@@ -36,6 +37,7 @@ public final class StateGauge {
     /** How often the loss of ids is reported while it goes on, in cluster time. */
     private static final long FORGOTTEN_MILLIS = Duration.ofMinutes(10).toMillis();
 
+    private static final long MEBIBYTE = 1 << 20;
     private static final int WARN_PERCENT = 80;
     private static final int CALM_PERCENT = 75;
 
@@ -74,6 +76,21 @@ public final class StateGauge {
                 outputs.publish(new NodeEvent.DiskRoom(next, heapBytes));
             }
             diskBytes = next;
+            reportDisk();
+        }
+    }
+
+    private void reportDisk() {
+        if (diskBytes < heapBytes) {
+            outputs.report(FindingCode.DISK_FILLING.finding("this node's disk has room for a replicated state of "
+                    + diskBytes / MEBIBYTE + " MiB, and its heap for " + heapBytes / MEBIBYTE + " MiB"));
+        } else {
+            outputs.resolve(FindingCode.DISK_FILLING, "");
+        }
+        if (diskBytes < Math.min(MEBIBYTE, heapBytes)) {
+            outputs.report(FindingCode.DISK_FULL.finding("this node's disk is full, so the cluster refuses what adds"));
+        } else {
+            outputs.resolve(FindingCode.DISK_FULL, "");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.sinkron.transport.inmemory.sim.world;
 
+import io.sinkron.Finding;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.cluster.NodeEvent;
@@ -11,6 +12,7 @@ import io.sinkron.node.client.ClientNode;
 import io.sinkron.node.client.ClientOptions;
 import io.sinkron.runtime.Callbacks;
 import io.sinkron.runtime.LocalNode;
+import io.sinkron.runtime.StatusFindings;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -65,8 +67,8 @@ public final class SimulatedClient extends SimulatedHost {
     }
 
     @Override
-    List<String> reasonsNotReady() {
-        return node.reasonsNotReady(localNanos());
+    List<Finding> presentFindings() {
+        return StatusFindings.ofClient(node, localNanos());
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.sinkron.transport.inmemory.sim.world;
 
 import io.sinkron.Answer;
+import io.sinkron.Finding;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.Sinkron;
@@ -222,8 +223,8 @@ public abstract class SimulatedHost {
     /** Returns its state machine; after its end, the last one. */
     abstract Machine lastMachine();
 
-    /** Returns why it doesn't serve at present; empty if it does. */
-    abstract List<String> reasonsNotReady();
+    /** Returns the findings that follow from its status. */
+    abstract List<Finding> presentFindings();
 
     /** Returns the production services over a way to this host. */
     abstract Sinkron services(LocalNode port, Callbacks callbacks, Duration lockTimeToLive);
@@ -778,6 +779,13 @@ public abstract class SimulatedHost {
             published(event);
             if (process != null) {
                 process.published(event);
+            }
+        }
+
+        @Override
+        public void finding(NodeEffect.OfFinding effect) {
+            if (process != null) {
+                process.finding(effect);
             }
         }
 

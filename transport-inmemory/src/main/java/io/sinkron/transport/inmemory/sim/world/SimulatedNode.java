@@ -1,5 +1,6 @@
 package io.sinkron.transport.inmemory.sim.world;
 
+import io.sinkron.Finding;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.cluster.NodeEvent;
@@ -17,6 +18,7 @@ import io.sinkron.node.state.SnapshotTask;
 import io.sinkron.node.state.StateBudget;
 import io.sinkron.runtime.Callbacks;
 import io.sinkron.runtime.LocalNode;
+import io.sinkron.runtime.StatusFindings;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
 import io.sinkron.spi.LogStore.NoRoomException;
@@ -225,8 +227,8 @@ public final class SimulatedNode extends SimulatedHost {
     }
 
     @Override
-    List<String> reasonsNotReady() {
-        return LocalNode.reasonsNotReady(node.status(), localNanos());
+    List<Finding> presentFindings() {
+        return StatusFindings.ofMember(node.status(), localNanos());
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.sinkron.transport.inmemory.sim.world;
 
 import io.sinkron.Answer;
+import io.sinkron.Finding;
 import io.sinkron.Metrics;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
@@ -18,10 +19,12 @@ import io.sinkron.node.Machine;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.runtime.Callbacks;
 import io.sinkron.runtime.Events;
+import io.sinkron.runtime.Findings;
 import io.sinkron.runtime.Histogram;
 import io.sinkron.runtime.LocalNode;
 import io.sinkron.runtime.Meters;
 import io.sinkron.runtime.Platform;
+import io.sinkron.runtime.StatusFindings;
 import io.sinkron.transport.inmemory.sim.world.SteppedThreads.SteppedThread;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -203,7 +206,12 @@ public final class SimulatedProcess {
     void published(NodeEvent event) {
         long millis = SimulatedNode.WALL_EPOCH_MILLIS
                 + TimeUnit.NANOSECONDS.toMillis(world.scheduler().nowNanos());
+        services.findings.published(event);
         services.events.publish(event, millis);
+    }
+
+    void finding(NodeEffect.OfFinding effect) {
+        services.findings.perform(effect);
     }
 
     /**
@@ -228,6 +236,7 @@ public final class SimulatedProcess {
     /** The production services' way to the node. */
     private final class Services implements LocalNode {
         private final Events events = new Events(platform);
+        private final Findings findings = new Findings(platform::nanos);
         private final Meters meters = new Meters();
         private final CompletableFuture<Void> ready = new CompletableFuture<>();
         private final CompletableFuture<Void> stopped = new CompletableFuture<>();
@@ -296,8 +305,13 @@ public final class SimulatedProcess {
         }
 
         @Override
-        public List<String> reasonsNotReady() {
-            return stopped.isDone() ? List.of("the node has stopped") : node.reasonsNotReady();
+        public List<Finding> findings() {
+            return stopped.isDone() ? List.of(StatusFindings.STOPPED) : findings.list(node.presentFindings());
+        }
+
+        @Override
+        public void happened(Finding finding) {
+            findings.happened(finding);
         }
 
         @Override

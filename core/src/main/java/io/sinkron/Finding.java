@@ -1,0 +1,104 @@
+package io.sinkron;
+
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Something that is wrong at a node, or is about to be. A node lists a finding for as long as it holds. Readiness, the
+ * log, the metrics and the dashboard all come from that list. Immutable.
+ *
+ * <pre>{@code
+ * for (Finding finding : node.cluster().findings()) {
+ *     System.out.println(finding.code() + ": " + finding.message() + ". " + finding.action());
+ * }
+ * }</pre>
+ *
+ * <p>Programs compare the code, because the texts may change in any release. {@link FindingCode} has Sinkron's own
+ * codes. A node lists at most one finding with the same code and subject.
+ *
+ * @param code the kind of the finding: up to 64 lower-case letters, digits and hyphens. It never changes its meaning
+ * @param severity how bad it is
+ * @param services the services that it concerns; at least one
+ * @param subject the thing that it is about, such as a queue's name; empty if the code says all
+ * @param message what is wrong, with the values: one sentence without its final period
+ * @param action what an operator should do, in whole sentences
+ * @see io.sinkron.cluster.ClusterService#findings
+ */
+@NullMarked
+public record Finding(
+        String code, Severity severity, Set<ServiceKind> services, String subject, String message, String action) {
+    private static final Pattern CODE = Pattern.compile("[a-z0-9-]{1,64}");
+
+    /**
+     * Checks the parts, and takes an immutable copy of the services.
+     *
+     * @param code the kind of the finding
+     * @param severity how bad it is
+     * @param services the services that it concerns
+     * @param subject the thing that it is about, or empty
+     * @param message what is wrong
+     * @param action what an operator should do
+     * @throws IllegalArgumentException if the code has another form, or there is no service
+     */
+    public Finding {
+        Objects.requireNonNull(severity, "severity");
+        Objects.requireNonNull(subject, "subject");
+        Objects.requireNonNull(message, "message");
+        Objects.requireNonNull(action, "action");
+        if (!CODE.matcher(code).matches()) {
+            throw new IllegalArgumentException(
+                    "code is '" + code + "', allowed are 1 to 64 lower-case letters, digits and hyphens");
+        }
+        if (services.isEmpty()) {
+            throw new IllegalArgumentException("the finding " + code + " has no service, and needs at least one");
+        }
+        services = Collections.unmodifiableSet(EnumSet.copyOf(services));
+    }
+
+    /** How bad a finding is, from the least to the worst. */
+    public enum Severity {
+        /** Everything works, but will not go on so, or has no reserve. Look at it within a day. */
+        WARNING,
+        /** The node serves, but some work is refused or was lost. Look at it at once. */
+        ERROR,
+        /** The node is not ready for the finding's services. */
+        CRITICAL
+    }
+
+    /**
+     * {@return whether this finding makes its node unready for a service}
+     *
+     * @param service the service
+     */
+    public boolean stops(ServiceKind service) {
+        return severity == Severity.CRITICAL && services.contains(service);
+    }
+
+    /**
+     * {@return the same finding about other services}
+     *
+     * @param others at least one
+     */
+    public Finding withServices(Set<ServiceKind> others) {
+        return new Finding(code, severity, others, subject, message, action);
+    }
+
+    /**
+     * {@return the same finding with other advice}
+     *
+     * @param other what an operator should do, in whole sentences
+     */
+    public Finding withAction(String other) {
+        return new Finding(code, severity, services, subject, message, other);
+    }
+
+    /** {@return the code, the message and the action, for people} */
+    @Override
+    public String toString() {
+        return "[" + code + "] " + message + ". " + action;
+    }
+}

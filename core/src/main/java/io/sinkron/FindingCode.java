@@ -1,0 +1,172 @@
+package io.sinkron;
+
+import static io.sinkron.Finding.Severity.CRITICAL;
+import static io.sinkron.Finding.Severity.ERROR;
+import static io.sinkron.Finding.Severity.WARNING;
+import static io.sinkron.ServiceKind.CACHES;
+import static io.sinkron.ServiceKind.LOCKS;
+import static io.sinkron.ServiceKind.QUEUES;
+
+import io.sinkron.Finding.Severity;
+import java.util.Locale;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The kinds of {@link Finding} that Sinkron and its adapters report. The manual's page on troubleshooting explains each.
+ * A later release may add kinds, and an adapter of your own may use other codes.
+ *
+ * <pre>{@code
+ * boolean isRedisAway = node.cluster().findings().stream().anyMatch(FindingCode.REDIS_AWAY::matches);
+ * }</pre>
+ */
+@NullMarked
+public enum FindingCode {
+    /** The node has stopped. */
+    NODE_STOPPED(
+            CRITICAL,
+            "If it stopped by itself, read the reason in its log. Then start it again.",
+            LOCKS,
+            QUEUES,
+            CACHES),
+    /** The node hands its work over and stops. */
+    NODE_STOPPING(CRITICAL, "Use another node.", LOCKS, QUEUES, CACHES),
+    /** The node waits to be added to the cluster. */
+    NOT_JOINED(CRITICAL, "Add the node at a member, or wait until it has caught up.", LOCKS, QUEUES, CACHES),
+    /** The node was removed from the cluster, and serves nothing. */
+    REMOVED(CRITICAL, "Stop this node.", LOCKS, QUEUES, CACHES),
+    /** The member knows no leader. */
+    NO_LEADER(
+            CRITICAL,
+            "Check that a majority of the voters runs, and that they reach each other.",
+            LOCKS,
+            QUEUES,
+            CACHES),
+    /** The nodes of a new cluster were started with different lists of members. */
+    FOUNDERS_DIFFER(CRITICAL, "Start all nodes with the same list of members.", LOCKS, QUEUES, CACHES),
+    /** The member has no valid lease, so the others may have taken over its work. */
+    NO_LEASE(
+            CRITICAL,
+            "If this repeats, look for pauses (garbage collection, a throttled container) and for lost connections.",
+            LOCKS,
+            QUEUES,
+            CACHES),
+    /** The client reaches no member that serves. */
+    NO_MEMBER(CRITICAL, "Check the client's addresses, and that the members are ready.", LOCKS, QUEUES, CACHES),
+    /** The external store of queues or caches fails, or belongs to another cluster. */
+    STORE_UNAVAILABLE(CRITICAL, "Check the store and the network to it. Locks are not affected.", QUEUES, CACHES),
+    /** Redis does not answer. */
+    REDIS_AWAY(
+            CRITICAL,
+            "Check Redis and the network to it. The node reconnects by itself, and locks are not affected.",
+            QUEUES,
+            CACHES),
+    /** Redis refuses the node's password, or a command that the node needs. */
+    REDIS_ACCESS_DENIED(
+            CRITICAL, "Correct the password, or the user's rights in Redis. Locks are not affected.", QUEUES, CACHES),
+    /** Redis has reached its memory limit, and refuses what adds. */
+    REDIS_FULL(ERROR, "Let consumers take messages, delete what is not needed, or raise maxmemory.", QUEUES, CACHES),
+    /** Redis is configured so that it can lose what it has acknowledged. */
+    REDIS_NOT_DURABLE(WARNING, "Change the configuration of Redis as the message says.", QUEUES, CACHES),
+    /** A queue came back from its store older than what was acknowledged. */
+    QUEUE_LOST_WRITES(
+            ERROR, "Send the missing messages again, and check how the store persists and replicates.", QUEUES),
+    /** A member is not live. */
+    MEMBER_DOWN(WARNING, "Start the member, or remove it from the cluster.", LOCKS, QUEUES, CACHES),
+    /** The cluster has several voters, and stops if one more fails. */
+    NO_FAILURE_TOLERATED(
+            WARNING,
+            "Start the voters that are down, or add voters. Restart no other voter until then.",
+            LOCKS,
+            QUEUES,
+            CACHES),
+    /** The node's clock is far from the cluster's time. */
+    CLOCK_OFF(
+            WARNING,
+            "Check this machine's clock. If most nodes say so, the cluster took its time from wrong clocks.",
+            QUEUES,
+            CACHES),
+    /** A scheduled job was skipped, because a later tick of it has run. */
+    RUN_ONCE_REFUSED(
+            ERROR,
+            "Check the clocks of the nodes that run the job. If one was ahead, reset the tick of the job.",
+            LOCKS),
+    /** The replicated state has 80 % of its budget or more. */
+    STATE_FILLING(
+            WARNING,
+            "Look for queues without consumers. At the budget, new messages and cache values are refused.",
+            QUEUES,
+            CACHES),
+    /** The replicated state has reached its budget, so new messages and longer cache values are refused. */
+    STATE_FULL(
+            ERROR,
+            "Let consumers take messages, delete what is not needed, or give every member more heap and disk space.",
+            QUEUES,
+            CACHES),
+    /** The member's disk has room for a smaller replicated state than its heap, which lowers the cluster's budget. */
+    DISK_FILLING(WARNING, "Free space on the disk, or enlarge it.", QUEUES, CACHES),
+    /** The member's disk is full, so the cluster refuses what adds. */
+    DISK_FULL(ERROR, "Free space on the disk, or enlarge it.", LOCKS, QUEUES, CACHES),
+    /** A member cannot write a snapshot. Its log grows, or it stays behind the leader. */
+    SNAPSHOT_FAILED(ERROR, "Free space on that member's disk, or replace the disk.", LOCKS, QUEUES, CACHES),
+    /** A member has stopped, because its budget is smaller than the replicated state. */
+    MEMBER_TOO_SMALL(
+            ERROR, "Start that member with more heap (-Xmx) or a greater state budget.", LOCKS, QUEUES, CACHES),
+    /** Deduplication ids or idempotency keys were forgotten early, because they may take only a third of the budget. */
+    IDS_FORGOTTEN(WARNING, "Shorten the deduplication window of busy queues, or raise the budget.", QUEUES),
+    /** The audit has found copies of a cache entry that differ. */
+    CACHE_INCOHERENT(ERROR, "This is a defect of Sinkron: please report it with the message.", CACHES),
+    /** A part of a node, or a member that was asked, did not tell its findings. So something may be wrong unseen. */
+    DATA_MISSING(ERROR, "Check the part or the member that the message names.", LOCKS, QUEUES, CACHES);
+
+    private final String code = name().toLowerCase(Locale.ROOT).replace('_', '-');
+    private final Severity severity;
+    private final String action;
+
+    @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
+    private final Set<ServiceKind> services;
+
+    FindingCode(Severity severity, String action, ServiceKind... services) {
+        this.severity = severity;
+        this.action = action;
+        this.services = Set.of(services);
+    }
+
+    /** {@return the code as findings have it, such as {@code redis-away}} */
+    public String code() {
+        return code;
+    }
+
+    /** {@return the severity of the findings of this kind} */
+    public Severity severity() {
+        return severity;
+    }
+
+    /**
+     * {@return whether a finding is of this kind}
+     *
+     * @param finding any finding
+     */
+    public boolean matches(Finding finding) {
+        return code.equals(finding.code());
+    }
+
+    /**
+     * {@return a finding of this kind without a subject, with the usual services and advice}
+     *
+     * @param message what is wrong, with the values: one sentence without its final period
+     */
+    public Finding finding(String message) {
+        return finding("", message);
+    }
+
+    /**
+     * {@return a finding of this kind, with the usual services and advice}
+     *
+     * @param subject tells several findings of this kind apart, such as a queue's name
+     * @param message what is wrong, with the values: one sentence without its final period
+     */
+    public Finding finding(String subject, String message) {
+        return new Finding(code, severity, services, subject, message, action);
+    }
+}

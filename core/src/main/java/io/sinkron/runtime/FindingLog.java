@@ -1,0 +1,111 @@
+package io.sinkron.runtime;
+
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
+import io.sinkron.runtime.Findings.FindingId;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Compares each list of findings with the one before, and writes one line when a finding begins and one when it ends.
+ * A healthy start, stop or election writes none. Thread-safe.
+ */
+@NullMarked
+final class FindingLog {
+    /** How long the findings of {@link #PASSING} must last to be logged, and those of {@link #FLAPPING} be gone. */
+    static final long GRACE_NANOS = Duration.ofSeconds(5).toNanos();
+
+    /** These are part of every start. The node's log tells that story in lines of its own. */
+    private static final Set<String> OF_START =
+            codes(FindingCode.NOT_JOINED, FindingCode.NO_LEADER, FindingCode.NO_LEASE, FindingCode.NO_MEMBER);
+
+    /** These hold for a moment whenever another member starts or stops. */
+    private static final Set<String> PASSING = codes(
+            FindingCode.NO_LEADER, FindingCode.NO_MEMBER, FindingCode.MEMBER_DOWN, FindingCode.NO_FAILURE_TOLERATED);
+
+    /** These come and go many times a second while the state is at their threshold. */
+    private static final Set<String> FLAPPING = codes(FindingCode.STATE_FILLING, FindingCode.STATE_FULL);
+
+    private final Consumer<String> warn;
+    private final Consumer<String> info;
+    private final Map<FindingId, Seen> seen = new LinkedHashMap<>();
+    private long lastNanos;
+    private boolean hasCompared;
+
+    private static final class Seen {
+        private final long sinceNanos;
+        private long lastNanos;
+        private boolean isLogged;
+
+        Seen(long sinceNanos) {
+            this.sinceNanos = sinceNanos;
+        }
+    }
+
+    FindingLog(Consumer<String> warn, Consumer<String> info) {
+        this.warn = warn;
+        this.info = info;
+    }
+
+    private static Set<String> codes(FindingCode... codes) {
+        return Stream.of(codes).map(FindingCode::code).collect(Collectors.toUnmodifiableSet());
+    }
+
+    /**
+     * Takes the node's findings.
+     *
+     * @param hasServed whether the node has been ready since its start
+     * @param now read before the findings. An older list than the last one is ignored
+     */
+    synchronized void compare(List<Finding> findings, boolean hasServed, long now) {
+        if (hasCompared && now - lastNanos < 0) {
+            return;
+        }
+        hasCompared = true;
+        lastNanos = now;
+        Set<FindingId> present = new HashSet<>();
+        for (Finding finding : findings) {
+            present.add(FindingId.of(finding));
+            if (hasServed || !OF_START.contains(finding.code())) {
+                holds(finding, now);
+            }
+        }
+        seen.entrySet()
+                .removeIf(entry -> !present.contains(entry.getKey()) && ends(entry.getKey(), entry.getValue(), now));
+    }
+
+    private void holds(Finding finding, long now) {
+        Seen known = seen.computeIfAbsent(FindingId.of(finding), key -> new Seen(now));
+        known.lastNanos = now;
+        if (!known.isLogged && (!PASSING.contains(finding.code()) || now - known.sinceNanos >= GRACE_NANOS)) {
+            known.isLogged = true;
+            warn.accept(oneLine("finds " + finding));
+        }
+    }
+
+    private boolean ends(FindingId key, Seen known, long now) {
+        if (FLAPPING.contains(key.code()) && now - known.lastNanos < GRACE_NANOS) {
+            return false;
+        }
+        if (known.isLogged) {
+            long millis = Duration.ofNanos(now - known.sinceNanos).toMillis();
+            info.accept(oneLine(
+                    "no longer finds [" + key.code() + "]" + (key.subject().isEmpty() ? "" : " of " + key.subject())
+                            + " after " + (millis < 10_000 ? millis + " ms" : millis / 1_000 + " s")));
+        }
+        return true;
+    }
+
+    /** A name that a user chose must not begin a line of its own. */
+    static String oneLine(String text) {
+        return text.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", " ");
+    }
+}

@@ -1,0 +1,181 @@
+package io.sinkron.runtime;
+
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
+import io.sinkron.ServiceKind;
+import io.sinkron.cluster.NodeEvent;
+import io.sinkron.node.NodeEffect;
+import io.sinkron.spi.Adapter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Makes a node's list of findings. It keeps those that machines and services have reported, and adds those that the
+ * caller has just read from the node's status and its adapters. Thread-safe.
+ */
+@NullMarked
+public final class Findings {
+    /** How long a finding about a past event stays after the last such event. */
+    private static final long EVENT_NANOS = Duration.ofMinutes(15).toNanos();
+
+    /** The leader sends a refused snapshot again after some seconds, and a large one takes its time. */
+    private static final long REFUSED_SNAPSHOT_NANOS = Duration.ofMinutes(2).toNanos();
+
+    /** The most subjects of one code that are kept apart. All further ones share {@link #OTHERS}. */
+    static final int MAX_SUBJECTS = 16;
+
+    static final String OTHERS = "(others)";
+
+    private static final long MEBIBYTE = 1 << 20;
+
+    private final LongSupplier clock;
+    private final Map<FindingId, Reported> reported = new LinkedHashMap<>();
+
+    /** What makes two findings the same one. */
+    record FindingId(String code, String subject) {
+        static FindingId of(Finding finding) {
+            return new FindingId(finding.code(), finding.subject());
+        }
+    }
+
+    private record Reported(Finding finding, long atNanos, long forNanos) {}
+
+    /** @param clock the node's monotonic clock */
+    public Findings(LongSupplier clock) {
+        this.clock = clock;
+    }
+
+    /** Performs the effect of a machine. */
+    public void perform(NodeEffect.OfFinding effect) {
+        if (effect instanceof NodeEffect.Report report) {
+            keep(report.finding(), report.isEvent() ? EVENT_NANOS : Platform.FOREVER);
+        } else if (effect instanceof NodeEffect.Resolve resolve) {
+            end(resolve.code(), resolve.subject());
+        }
+    }
+
+    /** Lists a finding about a past event for some minutes. It replaces one with the same code and subject. */
+    public void happened(Finding finding) {
+        keep(finding, EVENT_NANOS);
+    }
+
+    private synchronized void keep(Finding finding, long forNanos) {
+        long now = clock.getAsLong();
+        expire(now);
+        Finding kept = finding;
+        if (!reported.containsKey(FindingId.of(finding)) && subjects(finding.code()) >= MAX_SUBJECTS) {
+            kept = new Finding(
+                    finding.code(),
+                    finding.severity(),
+                    finding.services(),
+                    OTHERS,
+                    finding.message(),
+                    finding.action());
+        }
+        // Nothing ends the shared subject by its name.
+        long nanos = kept.subject().equals(OTHERS) ? Math.min(forNanos, EVENT_NANOS) : forNanos;
+        reported.put(FindingId.of(kept), new Reported(kept, now, nanos));
+    }
+
+    private long subjects(String code) {
+        return reported.keySet().stream().filter(key -> key.code().equals(code)).count();
+    }
+
+    private synchronized void end(FindingCode code, String subject) {
+        reported.remove(new FindingId(code.code(), subject));
+    }
+
+    private void expire(long now) {
+        reported.values().removeIf(entry -> now - entry.atNanos() >= entry.forNanos());
+    }
+
+    /** Takes an event of the node. Those that tell of trouble become findings. */
+    public void published(NodeEvent event) {
+        if (event instanceof NodeEvent.IdsForgotten forgotten) {
+            happened(FindingCode.IDS_FORGOTTEN.finding(forgotten.count()
+                    + " deduplication ids or idempotency keys were forgotten early, so a send that is repeated after"
+                    + " more than " + forgotten.remembered().toSeconds() + " s is stored again; the state holds "
+                    + forgotten.use().contents().describe()));
+        } else if (event instanceof NodeEvent.MemberTooSmall small) {
+            happened(FindingCode.MEMBER_TOO_SMALL.finding(
+                    small.member().value(),
+                    "the replicated state occupies " + small.stateBytes() / MEBIBYTE + " MiB, and " + small.member()
+                            + " has " + small.budgetBytes() / MEBIBYTE + " MiB for it"));
+        } else if (event instanceof NodeEvent.ViewChanged changed && changed.active()) {
+            // A member in the view has room for the state, and has caught up.
+            changed.view().members().forEach(member -> {
+                end(FindingCode.MEMBER_TOO_SMALL, member.id().value());
+                end(FindingCode.SNAPSHOT_FAILED, member.id().value());
+            });
+        } else if (event instanceof NodeEvent.SnapshotFailed failed) {
+            keep(
+                    FindingCode.SNAPSHOT_FAILED.finding("this node cannot write a snapshot (" + failed.reason()
+                            + "), and its log has grown to " + failed.logBytes() / MEBIBYTE
+                            + " MiB since the last one"),
+                    Platform.FOREVER);
+        } else if (event instanceof NodeEvent.SnapshotTaken) {
+            end(FindingCode.SNAPSHOT_FAILED, "");
+        } else if (event instanceof NodeEvent.SnapshotRefused refused) {
+            keep(
+                    FindingCode.SNAPSHOT_FAILED.finding(
+                            refused.follower().value(),
+                            refused.follower() + " cannot write the leader's snapshot of " + refused.bytes() / MEBIBYTE
+                                    + " MiB (" + refused.reason() + "), and stays behind until it can"),
+                    REFUSED_SNAPSHOT_NANOS);
+        } else if (event instanceof NodeEvent.LineIncoherent incoherent) {
+            happened(FindingCode.CACHE_INCOHERENT.finding("a cache line is incoherent: " + incoherent.finding()));
+        }
+    }
+
+    /**
+     * Returns the node's list, the worst findings first.
+     *
+     * @param present the findings that were just read. Two with the same code and subject become one, with the services
+     *     of both
+     */
+    public List<Finding> list(List<Finding> present) {
+        List<Finding> all = new ArrayList<>(present);
+        synchronized (this) {
+            expire(clock.getAsLong());
+            reported.values().forEach(entry -> all.add(entry.finding()));
+        }
+        Map<FindingId, Finding> distinct = new LinkedHashMap<>();
+        all.forEach(finding -> distinct.merge(FindingId.of(finding), finding, Findings::merged));
+        return distinct.values().stream()
+                .sorted(Comparator.comparing(Finding::severity).reversed())
+                .toList();
+    }
+
+    private static Finding merged(Finding first, Finding second) {
+        Set<ServiceKind> services = EnumSet.copyOf(first.services());
+        services.addAll(second.services());
+        return first.withServices(services);
+    }
+
+    /** Returns an adapter's findings. Never throws, because the loop and the timer ask. */
+    static List<Finding> of(Adapter adapter) {
+        try {
+            return List.copyOf(adapter.findings());
+        } catch (RuntimeException e) {
+            String name = adapter.getClass().getName();
+            return List.of(FindingCode.DATA_MISSING.finding(name, name + " cannot tell its findings: " + e));
+        }
+    }
+
+    /** Returns the messages of the findings that make a node unready. */
+    public static List<String> reasonsNotReady(List<Finding> findings) {
+        return findings.stream()
+                .filter(finding -> finding.severity() == Finding.Severity.CRITICAL)
+                .map(Finding::message)
+                .distinct()
+                .toList();
+    }
+}

@@ -1,0 +1,137 @@
+package io.sinkron.runtime;
+
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
+import io.sinkron.NodeId;
+import io.sinkron.ServiceKind;
+import io.sinkron.cluster.NodeStatus;
+import io.sinkron.cluster.NodeStatus.MemberState;
+import io.sinkron.cluster.NodeStatus.StateUse;
+import io.sinkron.cluster.Setting;
+import io.sinkron.node.client.ClientNode;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.NullMarked;
+
+/** Reads the findings that follow from a node's status. They need no report, and end with their cause. */
+@NullMarked
+public final class StatusFindings {
+    /** The finding of a node that has stopped. */
+    public static final Finding STOPPED = FindingCode.NODE_STOPPED.finding("the node has stopped");
+
+    private static final int FILLING_PERCENT = 80;
+    private static final long MEBIBYTE = 1 << 20;
+
+    private StatusFindings() {}
+
+    /**
+     * Returns the findings of a member.
+     *
+     * @param nanos the time of the node's monotonic clock
+     */
+    public static List<Finding> ofMember(NodeStatus status, long nanos) {
+        List<Finding> findings = new ArrayList<>(0);
+        if (status.memberState() == MemberState.JOINING) {
+            findings.add(FindingCode.NOT_JOINED.finding("this node has not joined the cluster yet"));
+        } else if (status.memberState() == MemberState.REMOVED) {
+            findings.add(FindingCode.REMOVED.finding("this node is not a member of the cluster any more"));
+        }
+        if (status.leader().isEmpty()) {
+            findings.add(noLeader(status));
+        }
+        if (!status.disagreeing().isEmpty()) {
+            findings.add(FindingCode.FOUNDERS_DIFFER.finding(status.disagreeing()
+                    + " were started with other members than this node, "
+                    + status.group().votingNodes() + ": give all the same list"));
+        }
+        if (status.isLeaseValid(nanos)) {
+            addOfCluster(status, findings);
+        } else {
+            findings.add(FindingCode.NO_LEASE.finding("this node has no valid lease"));
+        }
+        return findings;
+    }
+
+    private static Finding noLeader(NodeStatus status) {
+        Set<NodeId> silent = new TreeSet<>(status.group().votingNodes());
+        silent.removeAll(status.heard());
+        silent.remove(status.self());
+        boolean isNew = status.term() == 0 && status.memberState() == MemberState.MEMBER;
+        return FindingCode.NO_LEADER.finding((isNew
+                        ? "no leader is known: a new cluster waits until all of "
+                                + status.group().votingNodes() + " have been up at the same time, once"
+                        : "no leader is known")
+                + (silent.isEmpty() ? "" : "; not heard from yet: " + silent));
+    }
+
+    /**
+     * Returns the findings of a client.
+     *
+     * @param nanos the time of the client's monotonic clock
+     */
+    public static List<Finding> ofClient(ClientNode client, long nanos) {
+        NodeStatus status = client.status();
+        String reasons = String.join("; ", client.reasonsNotReady(nanos));
+        if (!status.isLeaseValid(nanos)) {
+            return List.of(FindingCode.NO_MEMBER.finding(reasons.isEmpty() ? "this client has no member" : reasons));
+        }
+        List<Finding> findings = new ArrayList<>(0);
+        if (!reasons.isEmpty()) {
+            findings.add(FindingCode.STORE_UNAVAILABLE.finding(reasons).withServices(external(status)));
+        }
+        addOfCluster(status, findings);
+        return findings;
+    }
+
+    /** Returns the services with an external store; both while the cluster moves to its first one. */
+    private static Set<ServiceKind> external(NodeStatus status) {
+        boolean hasQueues = status.settings().is(Setting.EXTERNAL_QUEUES);
+        if (hasQueues == status.settings().is(Setting.EXTERNAL_MEMORY)) {
+            return EnumSet.of(ServiceKind.QUEUES, ServiceKind.CACHES);
+        }
+        return EnumSet.of(hasQueues ? ServiceKind.QUEUES : ServiceKind.CACHES);
+    }
+
+    /** Only for a node with a lease, because the status of any other may be old. */
+    private static void addOfCluster(NodeStatus status, List<Finding> findings) {
+        for (NodeId member : status.group().memberAddresses().keySet()) {
+            if (status.view().member(member).isEmpty()) {
+                findings.add(FindingCode.MEMBER_DOWN.finding(member.value(), "member " + member + " is not live"));
+            }
+        }
+        List<NodeId> voters = status.group().votingNodes();
+        if (voters.size() > 1 && status.leader().isPresent() && status.tolerableFailures() == 0) {
+            List<NodeId> live = voters.stream()
+                    .filter(voter -> status.view().member(voter).isPresent())
+                    .toList();
+            findings.add(FindingCode.NO_FAILURE_TOLERATED.finding(
+                    "no more member may fail: the voters are " + voters + ", and " + live + " are live"));
+        }
+        addOfState(status.state(), findings);
+    }
+
+    private static void addOfState(StateUse use, List<Finding> findings) {
+        if (use.budgetBytes() < MEBIBYTE) {
+            findings.add(FindingCode.STATE_FULL.finding(
+                    "new messages and longer cache values are refused, because the disk of a member has no room"));
+            return;
+        }
+        if (use.isFull()) {
+            findings.add(FindingCode.STATE_FULL.finding(
+                    "new messages and longer cache values are refused, because the replicated state has reached its"
+                            + " budget, " + sizes(use)));
+        }
+        if (use.percent() >= FILLING_PERCENT) {
+            findings.add(FindingCode.STATE_FILLING.finding(
+                    "the replicated state uses " + use.percent() + " % of its budget, " + sizes(use)));
+        }
+    }
+
+    private static String sizes(StateUse use) {
+        return use.bytes() / MEBIBYTE + " MiB of " + use.budgetBytes() / MEBIBYTE + " MiB; it holds "
+                + use.contents().describe();
+    }
+}

@@ -1,0 +1,24 @@
+package io.sinkron.spi;
+
+import io.sinkron.Finding;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/** What transports and external stores have in common: each tells its node what is wrong with it. */
+@NullMarked
+public interface Adapter {
+    /**
+     * Returns what is wrong with this adapter at present. The node adds it to {@linkplain
+     * io.sinkron.cluster.ClusterService#findings its own findings}, and logs when a finding appears and when it is gone.
+     * So the adapter itself logs nothing about it. A critical finding makes the node unready. A store's findings concern
+     * only the service for which the cluster uses that store.
+     *
+     * <p>Any thread may call this at any time, also before the start and after the end, and does about once a second.
+     * It must answer from memory, without waiting.
+     *
+     * @return empty if all is well, and by default
+     */
+    default List<Finding> findings() {
+        return List.of();
+    }
+}

@@ -1,0 +1,112 @@
+package io.sinkron.runtime;
+
+import static io.sinkron.ServiceKind.CACHES;
+import static io.sinkron.ServiceKind.QUEUES;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.Bytes;
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
+import io.sinkron.NodeId;
+import io.sinkron.cluster.Member;
+import io.sinkron.cluster.NodeEvent;
+import io.sinkron.cluster.NodeStatus.StateUse;
+import io.sinkron.cluster.View;
+import io.sinkron.node.NodeEffect;
+import io.sinkron.spi.Adapter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** How a node's list of findings is made. */
+class FindingsTest {
+    private static final NodeId N2 = NodeId.of("n2");
+
+    private long now;
+    private final Findings findings = new Findings(() -> now);
+
+    private List<String> listed() {
+        return findings.list(List.of()).stream()
+                .map(finding -> (finding.code() + " " + finding.subject()).strip())
+                .toList();
+    }
+
+    private void pass(int minutes) {
+        now += Duration.ofMinutes(minutes).toNanos();
+    }
+
+    @Test
+    void aReportStaysUntilItIsResolved() {
+        findings.perform(new NodeEffect.Report(FindingCode.DISK_FULL.finding("first"), false));
+        findings.perform(new NodeEffect.Report(FindingCode.DISK_FULL.finding("second"), false));
+        pass(10_000);
+        assertEquals(List.of(FindingCode.DISK_FULL.finding("second")), findings.list(List.of()));
+        findings.perform(new NodeEffect.Resolve(FindingCode.DISK_FULL, ""));
+        assertEquals(List.of(), listed());
+    }
+
+    @Test
+    void aPastEventStaysFifteenMinutesAfterItsLastRepetition() {
+        NodeEvent forgotten = new NodeEvent.IdsForgotten(7, Duration.ofSeconds(30), new StateUse(1, 2, false, 0, 0, 0));
+        findings.published(forgotten);
+        findings.published(new NodeEvent.LineIncoherent(Bytes.utf8("k"), "two writers"));
+        pass(14);
+        assertEquals(List.of(FindingCode.CACHE_INCOHERENT.code(), FindingCode.IDS_FORGOTTEN.code()), listed());
+        findings.published(forgotten);
+        pass(14);
+        assertEquals(List.of("ids-forgotten"), listed());
+        pass(1);
+        assertEquals(List.of(), listed());
+    }
+
+    @Test
+    void aFailedSnapshotEndsWithTheNextOne() {
+        findings.published(new NodeEvent.SnapshotFailed(128 << 20, "No space left on device"));
+        Finding failed = findings.list(List.of()).get(0);
+        assertTrue(FindingCode.SNAPSHOT_FAILED.matches(failed));
+        assertTrue(failed.message().contains("(No space left on device), and its log has grown to 128 MiB"));
+        findings.published(new NodeEvent.SnapshotTaken(900, 1));
+        assertEquals(List.of(), listed());
+    }
+
+    @Test
+    void theTroublesOfAMemberEndWhenItEntersTheView() {
+        findings.published(new NodeEvent.SnapshotRefused(N2, 900, 64 << 20, "Input/output error"));
+        findings.published(new NodeEvent.MemberTooSmall(N2, 1 << 20, 2 << 20));
+        assertEquals(List.of("snapshot-failed n2", FindingCode.MEMBER_TOO_SMALL.code() + " n2"), listed());
+        findings.published(new NodeEvent.ViewChanged(new View(2, List.of(new Member(N2, 1, 1))), true));
+        assertEquals(List.of(), listed());
+    }
+
+    @Test
+    void theSubjectsOfACodeAreBounded() {
+        for (int i = 0; i < 1_000; i++) {
+            findings.happened(FindingCode.QUEUE_LOST_WRITES.finding("q" + i, "lost"));
+        }
+        assertEquals(Findings.MAX_SUBJECTS + 1, listed().size());
+        assertTrue(listed().contains("queue-lost-writes " + Findings.OTHERS));
+    }
+
+    @Test
+    void theWorstComesFirstAndTwoStoresShareOneFinding() {
+        Finding away = FindingCode.REDIS_AWAY.finding("away");
+        Finding down = FindingCode.MEMBER_DOWN.finding("down");
+        List<Finding> list =
+                findings.list(List.of(down, away.withServices(Set.of(QUEUES)), away.withServices(Set.of(CACHES))));
+        assertEquals(List.of(away, down), list);
+        assertEquals(List.of("away"), Findings.reasonsNotReady(list));
+    }
+
+    @Test
+    void anAdapterThatFailsIsAFinding() {
+        Adapter broken = new Adapter() {
+            @Override
+            public List<Finding> findings() {
+                throw new IllegalStateException("broken");
+            }
+        };
+        assertTrue(FindingCode.DATA_MISSING.matches(Findings.of(broken).get(0)));
+    }
+}
