@@ -117,7 +117,8 @@ public final class Raft {
 
     /**
      * A leader or candidate may be in a membership that hasn't reached this node. An answer counts only from a member
-     * of the configuration in force.
+     * of the configuration in force. The leader of this term is heard in any case: it leads until its removal is
+     * committed, and until then it answers reads, announces commits and names its successor.
      */
     private boolean isAnswerOfNonMember(NodeId from, RaftMessage message) {
         boolean isAnswer = !(message instanceof PreVoteRequest
@@ -125,6 +126,7 @@ public final class Raft {
                 || message instanceof AppendEntries
                 || message instanceof InstallSnapshot);
         return isAnswer
+                && !state.leader().equals(Optional.of(from))
                 && !state.configuration().contains(from)
                 && !leadership.map(office -> office.isServed(from)).orElse(false);
     }
