@@ -797,6 +797,20 @@ public final class Sinkron implements AutoCloseable {
         }
 
         /**
+         * Sets whether a leader is replaced early when its connections close and it stays silent for a third of the
+         * {@linkplain #electionTimeout election timeout}, as a killed process does. Switch this off where proxies drop
+         * connections for longer than that: a killed leader is then replaced after the whole timeout. A member with
+         * {@code false} is never replaced early and replaces no leader early, so give all members the same.
+         *
+         * @param areOn default {@code true}
+         * @return this builder
+         */
+        public Builder earlyElections(boolean areOn) {
+            raft = raft.withEarlyElections(areOn);
+            return this;
+        }
+
+        /**
          * Sets how long a node may be silent before the others take over its queues and cache entries. Longer leases survive longer pauses, shorter ones fail over faster. It counts when a
          * cluster is founded; one that exists keeps its own, which {@link ClusterService#set} changes ({@code leaseMillis}).
          *

@@ -53,6 +53,8 @@ import java.util.function.Consumer;
  * @param windowBytes the most bytes of the newest entries that stay in memory once they are durable, while this node
  *     or a follower still needs them; older ones are read from disk. Default 16 MiB, from 0; keep it above
  *     {@code maxInFlightBytes}, or followers without lag are served from disk as well
+ * @param earlyElections whether this node takes part in replacing a leader whose connections have closed before the
+ *     election timeout, as a voter and as that leader. Default true
  */
 public record RaftOptions(
         long electionTimeoutMinNanos,
@@ -76,7 +78,8 @@ public record RaftOptions(
         long slowDiskNanos,
         int maxCatchUpEntries,
         long heldLogBytes,
-        long windowBytes) {
+        long windowBytes,
+        boolean earlyElections) {
 
     /** The bytes that an entry counts besides its payload, so that empty entries have a cost. */
     public static final int ENTRY_OVERHEAD_BYTES = 64;
@@ -109,7 +112,8 @@ public record RaftOptions(
             TimeUnit.SECONDS.toNanos(2),
             4096,
             64L << 20,
-            16L << 20);
+            16L << 20,
+            true);
 
     /**
      * Checks every limit.
@@ -241,6 +245,11 @@ public record RaftOptions(
         return changed(draft -> draft.windowBytes = bytes);
     }
 
+    /** Returns these options with early elections on or off. */
+    public RaftOptions withEarlyElections(boolean areOn) {
+        return changed(draft -> draft.earlyElections = areOn);
+    }
+
     private RaftOptions changed(Consumer<Draft> change) {
         Draft draft = new Draft(this);
         change.accept(draft);
@@ -271,6 +280,7 @@ public record RaftOptions(
         int maxCatchUpEntries;
         long heldLogBytes;
         long windowBytes;
+        boolean earlyElections;
 
         Draft(RaftOptions from) {
             electionTimeoutMinNanos = from.electionTimeoutMinNanos;
@@ -295,6 +305,7 @@ public record RaftOptions(
             maxCatchUpEntries = from.maxCatchUpEntries;
             heldLogBytes = from.heldLogBytes;
             windowBytes = from.windowBytes;
+            earlyElections = from.earlyElections;
         }
 
         RaftOptions options() {
@@ -320,7 +331,8 @@ public record RaftOptions(
                     slowDiskNanos,
                     maxCatchUpEntries,
                     heldLogBytes,
-                    windowBytes);
+                    windowBytes,
+                    earlyElections);
         }
     }
 }

@@ -36,6 +36,7 @@ import io.sinkron.node.Outputs;
 import io.sinkron.node.group.AppliedSettings;
 import io.sinkron.node.group.ClientCensus;
 import io.sinkron.node.group.DeadKeys;
+import io.sinkron.node.group.EarlyElections;
 import io.sinkron.node.group.Group;
 import io.sinkron.node.group.KeepAlives;
 import io.sinkron.node.group.LeaderDuties;
@@ -125,6 +126,7 @@ public final class Node implements Machine {
     private final Group group;
     private final ClientCensus census;
     private final AppliedSettings appliedSettings;
+    private final EarlyElections early;
     private final LeaderLink leaderLink;
     private final Services services;
     private final CallEnds ends;
@@ -219,13 +221,14 @@ public final class Node implements Machine {
         this.census = new ClientCensus(self, outputs);
         LeaseHolder lease = new LeaseHolder(options.lease(), now);
         this.appliedSettings = new AppliedSettings(options, raft, lease, views, outputs);
+        this.early = new EarlyElections(raft, lease, options.raft());
         this.leaderLink = new LeaderLink(
                 new Member(self, incarnation, options.weight(), options.metadata(), options.level()),
                 lease,
                 duties,
                 new KeepAlives(random.nextLong() >>> NUMBER_SHIFT),
                 reads,
-                options.raft().leaseReads(),
+                early,
                 clock,
                 outputs);
         Stores stores = new Stores(options, incarnation, proposer, reads, applier, clock, memoryServers, outputs);
@@ -340,18 +343,15 @@ public final class Node implements Machine {
         } else if (known > fromIncarnation) {
             return;
         }
+        if (known != null && known == fromIncarnation) {
+            early.heard(from);
+        }
         dispatch(from, fromIncarnation, message);
     }
 
-    /**
-     * Allows an early election from feature level 2 on, because a leader of level 1 doesn't wait for withdrawn promises.
-     */
     private void peerClosed(NodeId peer, long peerIncarnation) {
-        boolean isLatestStart = incarnations.getOrDefault(peer, peerIncarnation) == peerIncarnation;
-        if (isLatestStart
-                && state().level() >= FeatureLevel.V2
-                && leaderLink.allowsEarlyElection(peer, peerIncarnation)) {
-            raft.connectionsClosed(peer, now);
+        if (incarnations.getOrDefault(peer, peerIncarnation) == peerIncarnation) {
+            early.closed(peer, peerIncarnation, state(), now);
         }
     }
 
@@ -486,6 +486,7 @@ public final class Node implements Machine {
 
     private void tick(long heardUntil) {
         tickedNanos = now;
+        early.tick(heardUntil, now);
         raft.tick(now, heardUntil);
         services.tick(now);
         clients.tick(heardUntil, now);
@@ -526,6 +527,7 @@ public final class Node implements Machine {
         long first = earlier(raftDeadline(), far);
         first = services.deadline(first);
         first = earlier(first, leaderLink.deadline());
+        first = earlier(first, early.deadline(far));
         first = earlier(first, proposer.deadline(far));
         first = earlier(first, reads.deadline(far));
         first = earlier(first, duties.deadline(state(), isSure(), clock.estimate(now), now, far));

@@ -16,8 +16,6 @@ import io.sinkron.node.Outputs;
 import io.sinkron.node.log.ClusterClock;
 import io.sinkron.node.log.Reads;
 import java.util.EnumSet;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -34,13 +32,10 @@ public final class LeaderLink {
     private final LeaderDuties duties;
     private final KeepAlives keepAlives;
     private final Reads reads;
-    private final boolean readsByLease;
+    private final EarlyElections early;
     private final ClusterClock clock;
     private final Outputs outputs;
     private final Set<Setting> reached = EnumSet.noneOf(Setting.class);
-
-    /** The latest start of each node that has allowed early elections as the leader. Never iterated. */
-    private final Map<NodeId, Long> allowingEarlyElection = new HashMap<>();
 
     public LeaderLink(
             Member self,
@@ -48,7 +43,7 @@ public final class LeaderLink {
             LeaderDuties duties,
             KeepAlives keepAlives,
             Reads reads,
-            boolean readsByLease,
+            EarlyElections early,
             ClusterClock clock,
             Outputs outputs) {
         this.self = self;
@@ -56,7 +51,7 @@ public final class LeaderLink {
         this.duties = duties;
         this.keepAlives = keepAlives;
         this.reads = reads;
-        this.readsByLease = readsByLease;
+        this.early = early;
         this.clock = clock;
         this.outputs = outputs;
     }
@@ -85,10 +80,10 @@ public final class LeaderLink {
             long now) {
         if (message instanceof ClusterMessage.LeaseRequest request) {
             duties.leaseRequested(from, request, isSure, clock.estimate(now), now)
-                    .ifPresent(grant -> outputs.send(from, grant.allowingEarlyElection(!readsByLease)));
+                    .ifPresent(grant -> outputs.send(from, grant.allowingEarlyElection(early.isReplaceable())));
         } else if (message instanceof ClusterMessage.LeaseGrant grant) {
             if (grant.allowsEarlyElection()) {
-                allowingEarlyElection.put(from, fromIncarnation);
+                early.allowedBy(from, fromIncarnation);
             }
             clock.heard(grant.clusterTimeMillis(), now);
             if (grant.latest() > self.incarnation() && grant.incarnation() == self.incarnation()) {
@@ -109,11 +104,6 @@ public final class LeaderLink {
             throw new InvariantViolation("no rule for " + message.getClass().getName());
         }
         return false;
-    }
-
-    /** Whether this start of a node has said that it may be replaced as the leader when its connections close. */
-    public boolean allowsEarlyElection(NodeId node, long incarnation) {
-        return Long.valueOf(incarnation).equals(allowingEarlyElection.get(node));
     }
 
     /** Notes that the external store which this setting needs has answered. */

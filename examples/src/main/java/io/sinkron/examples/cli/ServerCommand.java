@@ -147,6 +147,14 @@ final class ServerCommand implements Callable<Integer> {
     private Long upgradeDelayMillis;
 
     @Option(
+            names = "--early-elections",
+            arity = "1",
+            paramLabel = "true|false",
+            description = "Whether a leader whose connections have closed is replaced after a third of the election"
+                    + " timeout. Default: true.")
+    private boolean earlyElections = true;
+
+    @Option(
             names = "--token-file",
             paramLabel = "FILE",
             description = "Tokens of the HTTP API, in lines TOKEN ROLE; the role is read, write or admin. Read again"
@@ -294,7 +302,8 @@ final class ServerCommand implements Callable<Integer> {
                 Optional.ofNullable(redis).map(RedisUri::text),
                 redisPrefix(),
                 stateBudget(),
-                Optional.ofNullable(upgradeDelayMillis).map(Duration::ofMillis));
+                Optional.ofNullable(upgradeDelayMillis).map(Duration::ofMillis),
+                earlyElections);
     }
 
     private String redisPrefix() {

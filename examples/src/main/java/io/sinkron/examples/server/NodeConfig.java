@@ -66,6 +66,7 @@ public record NodeConfig(
      * @param redisPrefix begins every key in that Redis
      * @param stateBudgetBytes how much of its heap the replicated state may occupy
      * @param upgradeDelay how long all members must have run a new release before the feature level rises; empty for the default
+     * @param earlyElections whether a leader whose connections have closed is replaced before the election timeout
      */
     public record Member(
             SortedMap<NodeId, HostPort> peers,
@@ -75,7 +76,8 @@ public record NodeConfig(
             Optional<String> redis,
             String redisPrefix,
             long stateBudgetBytes,
-            Optional<Duration> upgradeDelay)
+            Optional<Duration> upgradeDelay,
+            boolean earlyElections)
             implements Part {
         /** Takes an immutable copy. */
         public Member {

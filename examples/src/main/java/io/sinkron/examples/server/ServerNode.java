@@ -140,6 +140,7 @@ public final class ServerNode implements AutoCloseable {
                 .metadata(Map.of(
                         Api.HTTP_ADDRESS, member.reachable(config.id(), http).toString()));
         member.upgradeDelay().ifPresent(builder::upgradeDelay);
+        builder.earlyElections(member.earlyElections());
         Map<String, String> addresses = new TreeMap<>();
         member.peers().forEach((id, address) -> addresses.put(id.value(), address.toString()));
         if (member.joins()) {

@@ -11,8 +11,10 @@ import io.sinkron.cluster.NodeStatus;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.LockService;
+import io.sinkron.machine.raft.RaftOptions;
 import io.sinkron.node.NodeOptions;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
+import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -100,11 +102,30 @@ class EarlyElectionTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void theVotersKeepTheirPromiseToALeaderThatReadsByLeaseAndAtLevelOne(boolean readsByLease) {
-        start(new SimulatedNodes(Memory.REPLICATED, options -> with(options, readsByLease)));
+        start(new SimulatedNodes(
+                Memory.REPLICATED,
+                options -> readsByLease
+                        ? with(
+                                options,
+                                options.raft().withReads(true, options.raft().maxPendingReads()))
+                        : options.withLevel(FeatureLevel.V1)));
         assertBetween(ELECTION_TIMEOUT.minus(HEARTBEAT), LONG, pauseAfterKill(List.of(follower)));
     }
 
-    private static NodeOptions with(NodeOptions from, boolean readsByLease) {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void earlyElectionsCanBeSwitchedOffAtTheLeaderOrAtItsVoters(boolean isAtLeader) {
+        start(new SimulatedNodes(
+                Memory.REPLICATED,
+                options -> with(
+                        options,
+                        options.raft().withEarlyElections(options.self().value().equals("n1") != isAtLeader))));
+        nodes.run(0, () -> nodes.node(0).cluster().transferLeadership("n1"));
+        start(nodes);
+        assertBetween(ELECTION_TIMEOUT.minus(HEARTBEAT), LONG, pauseAfterKill(List.of(follower)));
+    }
+
+    private static NodeOptions with(NodeOptions from, RaftOptions raft) {
         return new NodeOptions(
                 from.self(),
                 from.founders(),
@@ -115,12 +136,12 @@ class EarlyElectionTest {
                 from.externalMemory(),
                 from.ringSeed(),
                 from.limits(),
-                from.raft().withReads(readsByLease, from.raft().maxPendingReads()),
+                raft,
                 from.lease(),
                 from.locks(),
                 from.queues(),
                 from.cache(),
-                readsByLease ? from.level() : FeatureLevel.V1,
+                from.level(),
                 from.upgradeDelayNanos());
     }
 
@@ -137,12 +158,31 @@ class EarlyElectionTest {
         assertEquals(term, status(follower).term());
     }
 
+    /** The proxy of each member in turn drops its connections, and carries new ones 100 ms later. */
+    @ParameterizedTest
+    @CsvSource({"3, 1", "3, 2", "5, 3"})
+    void aLeaderStaysWhileProxiesReload(int voters, long seed) {
+        start(new SimulatedNodes(voters, seed));
+        long term = status(leader).term();
+        for (int reload = 0; reload < 4 * voters; reload++) {
+            nodes.isolate(reload % voters);
+            for (SimulatedNode other : nodes.machines()) {
+                nodes.network().reset(id(reload % voters), other.id());
+                nodes.network().reset(other.id(), id(reload % voters));
+            }
+            nodes.pass(Duration.ofMillis(100));
+            nodes.heal();
+            nodes.pass(Duration.ofMillis(333));
+        }
+        assertEquals(term, status(follower).term());
+    }
+
     @Test
     void aDeposedLeaderLeavesTheViewOnlyAfterTheLeasesThatItStillGranted() {
         start(new SimulatedNodes(Memory.REPLICATED));
         Duration deposed = nodes.now();
         deposeUnnoticed();
-        nodes.pass(HEARTBEAT);
+        nodes.pass(ELECTION_TIMEOUT.dividedBy(2));
         assertNotEquals(status(leader).term(), status(follower).term());
         nodes.until(() -> status(follower).view().member(id(leader)).isEmpty());
         Duration promisesAndLease = ELECTION_TIMEOUT.plus(LEASE);
