@@ -1,5 +1,7 @@
 package io.sinkron.queue;
 
+import org.slf4j.LoggerFactory;
+
 /**
  * Handles the messages of a {@link MessageQueue#subscribe subscription}. Runs on threads of the consumer's own, up to {@link ConsumerOptions#concurrency} at a time; may block.
  *
@@ -18,4 +20,16 @@ public interface MessageHandler<T> {
      * @throws Exception if the message can't be handled now: it is delivered again after a delay
      */
     void handle(Delivery<T> delivery) throws Exception;
+
+    /**
+     * Reports that {@link #handle} has failed. Runs on the handler's thread, before the message goes back. Override it
+     * to log with a context of your own. The default implementation logs a warning with the stack trace.
+     *
+     * @param delivery the message
+     * @param failure the exception of the handler
+     */
+    default void onFailure(Delivery<T> delivery, Throwable failure) {
+        LoggerFactory.getLogger("io.sinkron.service.queue.RunningHandlers")
+                .warn("The handler failed on {}", delivery, failure);
+    }
 }

@@ -90,6 +90,7 @@ public final class QueueBroker {
     private final Timers<OpenCall> timers = new Timers<>();
     private final ArrayDeque<Early> early = new ArrayDeque<>();
     private final List<QueueEffect> out = new ArrayList<>();
+    private final CancelledReceives cancelled = new CancelledReceives(out);
     private View view = View.EMPTY;
     private Ring ring;
     private int level = FeatureLevel.V1;
@@ -222,13 +223,14 @@ public final class QueueBroker {
     }
 
     /**
-     * Cancels a call. A dequeue ends at once, and messages that it still gets are given back; any other call continues
-     * to its end.
+     * Cancels a call. A dequeue ends, and messages that it still gets are given back; see {@link CancelledReceives}.
+     * Any other call continues to its end.
      */
     public void cancel(long call, long now) {
         this.now = now;
         OpenCall opened = calls.get(call);
         if (opened != null && opened.isDequeue()) {
+            cancelled.add(opened, now);
             endDequeue(opened, new Refusal.Cancelled());
             drain();
         }
@@ -263,7 +265,12 @@ public final class QueueBroker {
 
     /** Whether this node has no unanswered request at another node or at the store. */
     public boolean isIdle() {
-        return calls.isEmpty() && held.isEmpty() && !outStreams.isWaiting() && owner.isIdle() && direct.isIdle();
+        return calls.isEmpty()
+                && held.isEmpty()
+                && cancelled.isEmpty()
+                && !outStreams.isWaiting()
+                && owner.isIdle()
+                && direct.isIdle();
     }
 
     /** Returns the number of queues whose state this node keeps as their owner. */
@@ -356,9 +363,13 @@ public final class QueueBroker {
             if (call.isDequeue()) {
                 localConsumers.remove(call.id);
             }
-            out.add(new QueueEffect.Complete(call.id, RequestRules.answerOf(call.request, call.maybeDone, answer)));
+            if (!cancelled.contains(call)) {
+                out.add(new QueueEffect.Complete(call.id, RequestRules.answerOf(call.request, call.maybeDone, answer)));
+            }
         } else if (call.internal.transfer() != null) {
             owner.transferred(call.internal.transfer(), answer, now);
+        } else {
+            cancelled.ended(call);
         }
     }
 
@@ -417,7 +428,9 @@ public final class QueueBroker {
         if (call.stage == OpenCall.Stage.ABANDONED) {
             timers.cancel(call.timer);
             if (reply instanceof QueueMessage.Answered answered) {
-                giveBack(call.queue, answered.answer());
+                giveBack(call, answered.answer());
+            } else {
+                cancelled.ended(call);
             }
         } else if (reply instanceof QueueMessage.Answered answered) {
             answered(call, answered.answer());
@@ -459,10 +472,21 @@ public final class QueueBroker {
         }
     }
 
-    private void giveBack(String queue, Answer answer) {
-        if (answer instanceof QueueAnswer.Received received) {
-            QueueOwner.giveBack(queue, received.deliveries()).ifPresent(state::send);
-        }
+    /** Gives back the messages in the late answer of an abandoned call. */
+    private void giveBack(OpenCall call, Answer answer) {
+        Optional<OpenCall> back = giveBackOf(call.queue, answer).map(this::open);
+        back.ifPresentOrElse(nack -> cancelled.givesBack(nack, call), () -> cancelled.ended(call));
+        back.ifPresent(this::route);
+    }
+
+    private static Optional<InternalRequest> giveBackOf(String queue, Answer answer) {
+        return answer instanceof QueueAnswer.Received received
+                ? QueueOwner.giveBack(queue, received.deliveries())
+                : Optional.empty();
+    }
+
+    private OpenCall open(InternalRequest internal) {
+        return new OpenCall(0, internal.queue(), internal.request(), now + INTERNAL_NANOS, internal, now);
     }
 
     // ---- the store
@@ -525,7 +549,7 @@ public final class QueueBroker {
                 && received.deliveries().isEmpty()
                 && call.waitEnd - now > 0;
         if (call.stage == OpenCall.Stage.ABANDONED) {
-            giveBack(call.queue, answer);
+            giveBack(call, answer);
         } else if (isUndone || mustWait) {
             route(call);
         } else {
@@ -632,6 +656,7 @@ public final class QueueBroker {
         }
         inStreams.tick(now);
         relayed.tick(now);
+        cancelled.tick(now);
         drain();
     }
 
@@ -673,12 +698,13 @@ public final class QueueBroker {
         owner.leave(now + FAR_NANOS);
         drain();
         inOrder(call -> call.stage != OpenCall.Stage.LOCAL).forEach(this::giveUp);
+        cancelled.tick(now + FAR_NANOS);
         drain();
     }
 
     /** Returns when {@link #tick} is next needed. */
     public long deadline() {
-        long first = timers.earliest(now + FAR_NANOS);
+        long first = cancelled.earliest(timers.earliest(now + FAR_NANOS));
         return inStreams.earliest(outStreams.earliest(state.earliest(first)));
     }
 
@@ -712,7 +738,7 @@ public final class QueueBroker {
             if (work != null) {
                 ended(work);
             } else if (internal != null) {
-                route(new OpenCall(0, internal.queue(), internal.request(), now + INTERNAL_NANOS, internal, now));
+                route(open(internal));
             } else if (call != null) {
                 route(call);
             } else {
@@ -725,7 +751,7 @@ public final class QueueBroker {
         relayed.ended(work, now);
         if (work.call == null) {
             if (!inStreams.ended(work, now)) {
-                giveBack(work.queue, work.answer);
+                giveBackOf(work.queue, work.answer).ifPresent(state::send);
             }
         } else if (work.answer != null) {
             settle(work.call, work.answer, work.nonceToSettle());

@@ -576,7 +576,7 @@ final class QueueOwner {
         state.due(queue, received.nextDueMillis(), now);
         queue.hasMoves |= received.movesPending();
         if (work.isFinished()) {
-            giveBack(queue.name, received.deliveries()).ifPresent(state::send);
+            giveBack(queue.name, received.deliveries()).ifPresent(back -> sendBeforeReturns(queue, back));
         } else if (!received.deliveries().isEmpty() || !work.waits(now)) {
             state.unpark(queue, work);
             if (!received.deliveries().isEmpty() && work.request instanceof QueueRequest.Dequeue dequeue) {
@@ -589,6 +589,20 @@ final class QueueOwner {
             state.park(queue, work, now);
         } else {
             state.finish(work, new Refusal.Overloaded("maxParked", options.maxParked()));
+        }
+    }
+
+    /** A session may have ended while its receive was at the store. Its end must not count the unseen messages. */
+    private void sendBeforeReturns(OwnedQueue queue, InternalRequest giveBack) {
+        state.send(giveBack);
+        for (Work work : List.copyOf(queue.pending)) {
+            if (work.call != null
+                    && work.call.internal != null
+                    && work.request instanceof QueueRequest.Operate operate
+                    && operate.operation() instanceof QueueOp.ReturnConsumer) {
+                abandon(work);
+                state.send(work.call.internal);
+            }
         }
     }
 

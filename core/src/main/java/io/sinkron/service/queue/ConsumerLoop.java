@@ -1,5 +1,6 @@
 package io.sinkron.service.queue;
 
+import io.sinkron.CancelledException;
 import io.sinkron.UnavailableException;
 import io.sinkron.lock.SessionExpiredException;
 import io.sinkron.queue.ClientQueues.Settled;
@@ -9,7 +10,6 @@ import io.sinkron.queue.QueueConsumer;
 import io.sinkron.runtime.Failures;
 import io.sinkron.runtime.Platform;
 import io.sinkron.runtime.Signal;
-import io.sinkron.service.Operation;
 import io.sinkron.service.lock.KeptSession;
 import io.sinkron.spi.QueueAnswer;
 import java.time.Duration;
@@ -19,7 +19,6 @@ import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -89,7 +88,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
     /** Whether a receive, or the opening of a session, is under way. */
     private boolean isAsking;
 
-    private @Nullable Operation<?> receiving;
+    private Queues.@Nullable Reservation receiving;
 
     /** Whether the receive under way may bring messages that belong behind some that were given back. */
     private boolean isOvertaking;
@@ -252,17 +251,16 @@ final class ConsumerLoop<T> implements QueueConsumer {
     }
 
     private void receive(KeptSession in, int max, long askedNanos) {
-        Operation<List<QueueAnswer.Delivery>> call =
-                queues.reserve(queue, max, RECEIVE_WAIT, HeldMessage.VISIBILITY, in.id());
+        Queues.Reservation call = queues.reserve(queue, max, RECEIVE_WAIT, HeldMessage.VISIBILITY, in.id());
         boolean isOutdated;
         synchronized (this) {
             receiving = call;
             isOutdated = isClosed || session != in;
         }
         if (isOutdated) {
-            call.cancel();
+            call.withdrawal().run();
         }
-        var unused = call.end().whenComplete((deliveries, error) -> {
+        var unused = call.answer().whenComplete((deliveries, error) -> {
             if (error == null) {
                 received(in, deliveries, askedNanos);
             } else {
@@ -329,7 +327,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
             isAsking = false;
             receiving = null;
             pausedUntilNanos = platform.nanos() + (FIRST_PAUSE_NANOS << Math.min(failures, MOST_DOUBLINGS));
-            failures += cause instanceof CancellationException ? 0 : 1;
+            failures += cause instanceof CancelledException ? 0 : 1;
             isLasting = failures == MOST_DOUBLINGS && !isClosed;
         }
         if (isLasting) {
@@ -356,14 +354,14 @@ final class ConsumerLoop<T> implements QueueConsumer {
 
     /** Ends the receive under way, and gives back the messages that no handler has begun. */
     private void stopReceiving() {
-        Operation<?> call;
+        Queues.Reservation call;
         synchronized (this) {
             giveBackWaiting();
             call = receiving;
             work.wakeAll();
         }
         if (call != null) {
-            call.cancel();
+            call.withdrawal().run();
         }
         advance();
     }

@@ -204,19 +204,26 @@ public final class Queues implements QueueService, ClientQueues {
         });
     }
 
-    /** Receives for a subscription. Cancelling it gives back the messages that it still gets. */
-    Operation<List<Delivery>> reserve(String queue, int max, Duration wait, Duration visibility, String session) {
+    /**
+     * A receive of a subscription.
+     *
+     * @param answer completes on the library's threads
+     * @param withdrawal ends the wait. The answer follows: messages that were on their way, or a cancellation once the
+     *     node has given those back
+     */
+    record Reservation(CompletableFuture<List<Delivery>> answer, Runnable withdrawal) {}
+
+    /** Receives for a subscription. */
+    Reservation reserve(String queue, int max, Duration wait, Duration visibility, String session) {
         QueueRequest request =
                 new QueueRequest.Dequeue(max, wait.toMillis(), visibility.toMillis(), session, Kind.RESERVING);
-        return calls.<List<Delivery>>beginGrant(
-                        CallOptions.DEFAULT,
-                        wait,
-                        unwanted -> giveBack(
-                                queue, unwanted.stream().map(Delivery::receipt).toList()))
-                .endWith(
-                        to(queue, request),
-                        answer -> Refusals.expect(answer, QueueAnswer.Received.class)
-                                .deliveries());
+        Operation<List<Delivery>> call =
+                calls.begin(CallOptions.DEFAULT.timeout().plus(wait));
+        long id = call.send(
+                to(queue, request),
+                answer -> call.complete(
+                        Refusals.expect(answer, QueueAnswer.Received.class).deliveries()));
+        return new Reservation(call.end(), () -> calls.port().cancel(id));
     }
 
     /** The library's own side of an ack, a nack or an extension. */

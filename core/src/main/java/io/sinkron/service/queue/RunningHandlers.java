@@ -145,7 +145,7 @@ final class RunningHandlers {
         }
         boolean isExpected = interrupt != Interrupt.NONE
                 && (failure instanceof InterruptedException || failure instanceof CancelledException);
-        String reason = failure == null || isExpected ? "" : logged(message, failure);
+        String reason = failure == null || isExpected ? "" : logged(handler, message, failure);
         if (interrupt == Interrupt.ABANDONED) {
             return false;
         } else if (settlement != null) {
@@ -167,11 +167,11 @@ final class RunningHandlers {
     }
 
     /** Logs a handler's failure, and returns its text. Both run the exception's own code, which may throw. */
-    private static String logged(ReceivedMessage<?> message, Throwable failure) {
+    private static <T> String logged(MessageHandler<T> handler, ReceivedMessage<T> message, Throwable failure) {
         try {
-            LOG.warn("The handler failed on {}", message, failure);
+            handler.onFailure(message, failure);
             return Objects.requireNonNull(failure.toString());
-        } catch (RuntimeException | StackOverflowError unprintable) {
+        } catch (Throwable unprintable) {
             LOG.warn(
                     "The handler failed on {} with a {} that can't be printed",
                     message,

@@ -353,6 +353,20 @@ class QueueBrokerScenariosTest extends BrokerScenario {
     }
 
     @Test
+    void aReceiveAtTheStoreIsGivenBackBeforeItsEndedSessionsDeliveriesReturn() {
+        cluster.await(owner, "q", enqueue("begun", "unseen"));
+        cluster.await(owner, "q", dequeueFor("session"));
+        cluster.call(owner, "q", dequeueFor("session"), 25_000);
+        cluster.consumerEnded("session");
+        cluster.runFor(100);
+        assertEquals(
+                List.of(2, 1),
+                deliveries(cluster.await(owner, "q", dequeue(2, 0))).stream()
+                        .map(QueueAnswer.Delivery::deliveries)
+                        .toList());
+    }
+
+    @Test
     void aSessionThatEndsWhileAMessageComesReturnsIt() {
         cluster.await(owner, "q", operate(new QueueOp.Configure(new QueueSettings(30_000, 0, Optional.empty(), 0, 0))));
         cluster.await(owner, "q", enqueue("a"));
