@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
@@ -34,6 +35,7 @@ public final class CacheConfig<K, V> {
 
     private static final long MAX_IDLE_MILLIS = MAX_TTL_MILLIS * 2 / 3;
     private static final long MAX_CALL_MILLIS = 660_000;
+    private static final long MIN_STORED_BYTES = 1 << 10;
     private static final long MAX_STORE_CALL_MILLIS = 600_000;
 
     private final String name;
@@ -41,6 +43,9 @@ public final class CacheConfig<K, V> {
     private final Codec<V> values;
     private final int maxEntries;
     private final long maxBytes;
+    private final OptionalLong maxStoredBytes;
+    private final Optional<Boolean> keepLoaded;
+    private final Duration refreshAfter;
     private final Duration timeToLive;
     private final Duration maxIdle;
     private final Durability durability;
@@ -62,6 +67,9 @@ public final class CacheConfig<K, V> {
         set = new TreeMap<>(from.set);
         maxEntries = from.get("maxEntries", 16_384);
         maxBytes = from.get("maxBytes", 64L << 20);
+        maxStoredBytes = from.<Long>find("maxStoredBytes").map(OptionalLong::of).orElse(OptionalLong.empty());
+        keepLoaded = from.find("keepLoaded");
+        refreshAfter = from.get("refreshAfter", Duration.ZERO);
         timeToLive = from.get("timeToLive", Duration.ZERO);
         maxIdle = from.get("maxIdle", Duration.ZERO);
         durability = from.get("durability", Durability.BACKED_UP);
@@ -82,6 +90,22 @@ public final class CacheConfig<K, V> {
         Arguments.millis("loadTimeout", loadTimeout, 1, MAX_STORE_CALL_MILLIS);
         Arguments.millis("writeTimeout", writeTimeout, 1, MAX_STORE_CALL_MILLIS);
         Arguments.millis("timeout", timeout, 1, MAX_CALL_MILLIS);
+        maxStoredBytes.ifPresent(bytes -> Arguments.range("maxStoredBytes", bytes, MIN_STORED_BYTES, Long.MAX_VALUE));
+        if (!refreshAfter.isZero()) {
+            checkRefresh();
+        }
+    }
+
+    private void checkRefresh() {
+        Arguments.millis("refreshAfter", refreshAfter, 1, MAX_TTL_MILLIS);
+        if (loader.isEmpty()) {
+            throw Arguments.bad("refreshAfter", "refreshAfter needs a loader in the cache's configuration");
+        }
+        if (!timeToLive.isZero() && refreshAfter.compareTo(timeToLive) >= 0) {
+            throw Arguments.bad(
+                    "refreshAfter",
+                    "refreshAfter is " + refreshAfter + ", and must be less than timeToLive, " + timeToLive);
+        }
     }
 
     private static void checkName(String name) {
@@ -156,6 +180,21 @@ public final class CacheConfig<K, V> {
     /** {@return {@link Builder#maxBytes}} */
     public long maxBytes() {
         return maxBytes;
+    }
+
+    /** {@return {@link Builder#maxStoredBytes}; empty if this configuration doesn't set it} */
+    public OptionalLong maxStoredBytes() {
+        return maxStoredBytes;
+    }
+
+    /** {@return {@link Builder#keepLoaded}; empty if this configuration doesn't set it} */
+    public Optional<Boolean> keepLoaded() {
+        return keepLoaded;
+    }
+
+    /** {@return {@link Builder#refreshAfter}} */
+    public Duration refreshAfter() {
+        return refreshAfter;
     }
 
     /** {@return {@link Builder#timeToLive}} */
@@ -252,6 +291,9 @@ public final class CacheConfig<K, V> {
         return switch (option) {
             case "maxEntries" -> maxEntries;
             case "maxBytes" -> maxBytes;
+            case "maxStoredBytes" -> maxStoredBytes.orElse(Long.MAX_VALUE);
+            case "keepLoaded" -> keepLoaded.orElse(false);
+            case "refreshAfter" -> refreshAfter;
             case "timeToLive" -> timeToLive;
             case "maxIdle" -> maxIdle;
             case "durability" -> durability;
@@ -307,7 +349,7 @@ public final class CacheConfig<K, V> {
         }
 
         /**
-         * Bounds the entries at this node; the least recently used leave first. 1 to 2^30, default 16 384, within the node's own limit.
+         * Bounds the copies at this node; the least recently used leave first, and stay in the cluster. 1 to 2^30, default 16 384, within the node's own limit.
          *
          * @param entries 1 to 2^30
          * @return this builder
@@ -324,6 +366,46 @@ public final class CacheConfig<K, V> {
          */
         public Builder<K, V> maxBytes(long bytes) {
             return set("maxBytes", bytes);
+        }
+
+        /**
+         * Bounds the cache in the whole cluster. Beyond the bound the cluster removes old entries, <em>also those that
+         * were put</em>, and refuses no write for that. An entry counts with its key, its value and about 220 bytes.
+         * By default there is no bound. Needs feature level 3.
+         *
+         * <p>The cluster keeps the bound until a node opens the cache with another one, or the cache is destroyed. A
+         * node that doesn't set this option leaves it as it is.
+         *
+         * @param bytes from 1 KiB; {@link Long#MAX_VALUE} lifts an earlier bound
+         * @return this builder
+         */
+        public Builder<K, V> maxStoredBytes(long bytes) {
+            return set("maxStoredBytes", bytes);
+        }
+
+        /**
+         * Makes the cluster keep loaded values as it keeps those that were put. By default it evicts old ones when it
+         * needs their room. Kept values can fill the cluster, so give them a {@link #timeToLive} or a
+         * {@link #maxStoredBytes}. The cluster remembers this option as it does {@link #maxStoredBytes}.
+         *
+         * @param areKept false to take an earlier {@code true} back
+         * @return this builder
+         */
+        public Builder<K, V> keepLoaded(boolean areKept) {
+            return set("keepLoaded", areKept);
+        }
+
+        /**
+         * Loads an entry again in the background when a read finds that it was loaded at least this long ago. That read
+         * returns the old value at once. A refresh never replaces a value that was put, and never undoes a removal.
+         * If the loader fails, the old value stays until its end; if it returns {@code null}, the entry is removed.
+         * Needs a {@link #loader}.
+         *
+         * @param age 1 ms to 30 days, and less than {@link #timeToLive}; zero, the default, for never
+         * @return this builder
+         */
+        public Builder<K, V> refreshAfter(Duration age) {
+            return set("refreshAfter", age);
         }
 
         /**

@@ -16,8 +16,10 @@ import java.util.OptionalLong;
  * @param timeToLive how long the entry lives at most: zero for ever, or 1 ms to 30 days
  * @param durability when the write is answered
  * @param ifVersion the version that the key must have for the write; 0 if it must be absent
+ * @param isLoaded whether the value counts as loaded: see {@link #asLoaded}
  */
-public record PutOptions(Optional<Duration> timeToLive, Optional<Durability> durability, OptionalLong ifVersion) {
+public record PutOptions(
+        Optional<Duration> timeToLive, Optional<Durability> durability, OptionalLong ifVersion, boolean isLoaded) {
     /** As the cache has it. */
     public static final PutOptions DEFAULT = new PutOptions(Optional.empty(), Optional.empty(), OptionalLong.empty());
 
@@ -29,6 +31,7 @@ public record PutOptions(Optional<Duration> timeToLive, Optional<Durability> dur
      * @param timeToLive 1 ms to 30 days; zero for ever
      * @param durability when the write is answered
      * @param ifVersion 0 to 2^53
+     * @param isLoaded whether the value counts as loaded
      * @throws IllegalArgumentException if the time to live or the version is out of its range
      */
     public PutOptions {
@@ -40,12 +43,24 @@ public record PutOptions(Optional<Duration> timeToLive, Optional<Durability> dur
     }
 
     /**
+     * Creates the options of a value that counts as data.
+     *
+     * @param timeToLive 1 ms to 30 days; zero for ever
+     * @param durability when the write is answered
+     * @param ifVersion 0 to 2^53
+     * @throws IllegalArgumentException if the time to live or the version is out of its range
+     */
+    public PutOptions(Optional<Duration> timeToLive, Optional<Durability> durability, OptionalLong ifVersion) {
+        this(timeToLive, durability, ifVersion, false);
+    }
+
+    /**
      * {@return the same with a time to live; zero for ever}
      *
      * @param time 1 ms to 30 days; zero for ever
      */
     public PutOptions living(Duration time) {
-        return new PutOptions(Optional.of(time), durability, ifVersion);
+        return new PutOptions(Optional.of(time), durability, ifVersion, isLoaded);
     }
 
     /**
@@ -54,7 +69,7 @@ public record PutOptions(Optional<Duration> timeToLive, Optional<Durability> dur
      * @param when when the write is answered
      */
     public PutOptions durable(Durability when) {
-        return new PutOptions(timeToLive, Optional.of(when), ifVersion);
+        return new PutOptions(timeToLive, Optional.of(when), ifVersion, isLoaded);
     }
 
     /**
@@ -64,6 +79,21 @@ public record PutOptions(Optional<Duration> timeToLive, Optional<Durability> dur
      * @param version from {@link CacheEntry#version}; 0 if the key must be absent
      */
     public PutOptions ifVersion(long version) {
-        return new PutOptions(timeToLive, durability, OptionalLong.of(version));
+        return new PutOptions(timeToLive, durability, OptionalLong.of(version), isLoaded);
+    }
+
+    /**
+     * Returns the same options for a value that you have loaded yourself, and can load again. The cache treats it as
+     * one from its loader: the cluster may evict it, and the cache's writer doesn't get it. If there is no room for
+     * loaded values, the write fails with {@link io.sinkron.StateFullException}.
+     *
+     * <pre>{@code
+     * cache.putAsync(id, database.find(id), PutOptions.DEFAULT.asLoaded(), CallOptions.DEFAULT);
+     * }</pre>
+     *
+     * @return options for a named cache; the cache without a name refuses them
+     */
+    public PutOptions asLoaded() {
+        return new PutOptions(timeToLive, durability, ifVersion, true);
     }
 }

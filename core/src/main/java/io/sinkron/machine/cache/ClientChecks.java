@@ -16,6 +16,7 @@ import io.sinkron.machine.cache.CacheRequest.Sweep;
 import io.sinkron.machine.cache.CacheRequest.Unclaim;
 import io.sinkron.machine.cache.CacheRequest.Update;
 import io.sinkron.machine.cache.CacheRequest.Updater.Change;
+import io.sinkron.spi.MemoryValue;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -91,20 +92,36 @@ final class ClientChecks {
                 "request", "a client can't ask for " + write.getClass().getSimpleName());
     }
 
-    /** Checks the change that a client has chosen for a key. */
+    /** Checks the change that a client has chosen for a key with this value. */
     @Nullable
-    BadRequest change(Bytes key, Change change) {
+    BadRequest change(Bytes key, MemoryValue found, Change change) {
         boolean isDescriptor = CacheKeys.isGenerationKey(key);
         if (change instanceof Change.Keep || change instanceof Change.Remove) {
             return null;
         } else if (isDescriptor && change instanceof Change.NextGeneration next) {
             return text("format", next.format());
+        } else if (isDescriptor && change instanceof Change.Replace replace && onlySetsOptions(found, replace)) {
+            return null;
         } else if (!isDescriptor && change instanceof Change.Replace replace) {
             return value(key, replace.value());
         } else if (!isDescriptor && change instanceof Change.TakeBack) {
             return null;
         }
         return new BadRequest("change", change.getClass().getSimpleName() + " is no change of this line");
+    }
+
+    /** Whether the change of a descriptor keeps its generation and its codecs. */
+    private boolean onlySetsOptions(MemoryValue found, Change.Replace change) {
+        if (context.level < FeatureLevel.V3
+                || change.ttlMillis() != 0
+                || CacheDescriptor.generationOf(found.value()) == 0
+                || CacheDescriptor.generationOf(change.value()) == 0) {
+            return false;
+        }
+        CacheDescriptor old = CacheDescriptor.decode(found.value());
+        String format =
+                Retention.of(CacheDescriptor.decode(change.value()).format()).applyTo(old.format());
+        return new CacheDescriptor(old.generation(), format).encode().equals(change.value());
     }
 
     /** Whether a sweep removes only generations of one cache that this member knows to be over. */

@@ -87,6 +87,9 @@ public final class Lender {
         /** The run of the update that the client must decide; 0 for none. */
         int run;
 
+        /** The value that the run works on; kept for a descriptor only. */
+        MemoryValue found = MemoryValue.ABSENT;
+
         /** The bytes of its value that wait here. */
         long bytes;
         /** The longest value that the client expects. */
@@ -245,7 +248,7 @@ public final class Lender {
         request.run = 0;
         Bytes key = request.ask.request().key();
         Change change = decided.change();
-        Refusal bad = checks.change(key, change);
+        Refusal bad = checks.change(key, request.found, change);
         if (bad != null) {
             refuse(request, bad);
         } else if (hasRoom(request, change instanceof Change.Replace replace ? replace.value() : Bytes.EMPTY)) {
@@ -342,6 +345,7 @@ public final class Lender {
         }
         request.run = compute.run();
         MemoryValue found = call.run.found;
+        request.found = CacheKeys.isGenerationKey(call.request.key()) ? found : MemoryValue.ABSENT;
         Optional<Present> present = request.ask.isBlind()
                 ? compute.present().map(value -> new Present(Bytes.EMPTY, value.version(), value.ttlMillis()))
                 : compute.present();

@@ -172,7 +172,9 @@ final class WriteRules {
             // The removal of an absent key has no effect, so it needn't be remembered.
             return isIdle ? new Outcome(outcome.answer(), null) : outcome;
         } else if (CacheKeys.isGenerationKey(request.key())) {
-            isAdding = written.value().size() > current.value().size();
+            // A full cache must be able to get a bound.
+            isAdding = current.deleted()
+                    && written.value().size() > current.value().size();
         } else {
             isAdding = current.deleted()
                     || written.value().size() > current.value().size()

@@ -1,6 +1,7 @@
 package io.sinkron.service.cache;
 
 import io.sinkron.Answer;
+import io.sinkron.BadRequestException;
 import io.sinkron.Bytes;
 import io.sinkron.IndeterminateException;
 import io.sinkron.cache.CacheConfig;
@@ -8,6 +9,7 @@ import io.sinkron.cache.CacheMismatchException;
 import io.sinkron.cache.Durability;
 import io.sinkron.cache.ReadMode;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cache.CacheAnswer.NoSuchKey;
 import io.sinkron.machine.cache.CacheAnswer.Outdated;
 import io.sinkron.machine.cache.CacheAnswer.Updated;
@@ -21,6 +23,7 @@ import io.sinkron.machine.cache.CacheRequest.Update;
 import io.sinkron.machine.cache.CacheRequest.Updater;
 import io.sinkron.machine.cache.CacheRequest.Updater.Change;
 import io.sinkron.machine.cache.LineTable.Found;
+import io.sinkron.machine.cache.Retention;
 import io.sinkron.machine.cache.Versions;
 import io.sinkron.runtime.Failures;
 import io.sinkron.service.Operation;
@@ -48,6 +51,7 @@ final class CacheGeneration extends EntryLines {
     private final Bytes name;
     private final Bytes line;
     private final String format;
+    private final Retention retention;
     private final LineCalls lines;
     private final CacheCollector collector;
 
@@ -56,11 +60,16 @@ final class CacheGeneration extends EntryLines {
 
     private record Known(Bytes value, long generation) {}
 
+    /** Whether the descriptor may lack the options of {@link #retention}. They are written once, before any entry. */
+    private volatile boolean isRetentionDue;
+
     CacheGeneration(CacheConfig<?, ?> config, LineCalls lines, CacheCollector collector) {
         this.cache = config.name();
         this.name = CacheKeys.nameBytes(cache);
         this.line = CacheKeys.generationKey(cache);
         this.format = config.format();
+        this.retention = new Retention(config.maxStoredBytes(), config.keepLoaded());
+        this.isRetentionDue = retention.addsTo(Retention.DEFAULT);
         this.lines = lines;
         this.collector = collector;
     }
@@ -106,8 +115,12 @@ final class CacheGeneration extends EntryLines {
         if (descriptor.isDestroyed()) {
             return 0;
         }
-        if (!descriptor.format().equals(format)) {
-            throw new CacheMismatchException(new CacheRefusal.Mismatch(cache, format, descriptor.format()));
+        String codecs = Retention.codecsOf(descriptor.format());
+        if (!codecs.equals(format)) {
+            throw new CacheMismatchException(new CacheRefusal.Mismatch(cache, format, codecs));
+        }
+        if (retention.addsTo(Retention.of(descriptor.format()))) {
+            isRetentionDue = true; // a node without the options has founded the cache anew
         }
         known = new Known(value, descriptor.generation());
         return descriptor.generation();
@@ -143,16 +156,51 @@ final class CacheGeneration extends EntryLines {
     private CompletableFuture<Long> found(Operation<?> call) {
         return update(call, Optional.empty(), present -> present.isPresent() ? new Change.Keep() : next(format))
                 .thenApply(updated -> generation(updated.value().orElseThrow()))
-                .exceptionallyCompose(failure -> Failures.cause(failure) instanceof IndeterminateException
-                                && !call.isOver()
-                                && call.leftNanos() > 0
-                        ? read(call)
-                        : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(
+                        failure -> mayRepeat(call, failure) ? read(call) : CompletableFuture.failedFuture(failure));
     }
 
     @Override
     CompletableFuture<Answer> write(Operation<?> call, CacheRequest write) {
-        return write(call, write, GUARDED_ATTEMPTS);
+        return isRetentionDue
+                ? configure(call).thenCompose(done -> write(call, write, GUARDED_ATTEMPTS))
+                : write(call, write, GUARDED_ATTEMPTS);
+    }
+
+    @Override
+    CompletableFuture<Void> configure(Operation<?> call) {
+        int level = lines.status().level();
+        if (isRetentionDue && level < FeatureLevel.V3 && retention.boundBytes() != Long.MAX_VALUE) {
+            return CompletableFuture.failedFuture(
+                    new BadRequestException(FeatureLevel.tooLow("maxStoredBytes", FeatureLevel.V3, level)));
+        }
+        if (!isRetentionDue || level < FeatureLevel.V3) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Value copy = lines.local(line);
+        if (copy != null && configured(CacheDescriptor.decode(copy.value())) instanceof Change.Keep) {
+            isRetentionDue = false;
+            return CompletableFuture.completedFuture(null);
+        }
+        return update(
+                        call,
+                        Optional.empty(),
+                        present -> present.map(this::configured).orElseGet(Change.Keep::new))
+                .thenAccept(updated -> isRetentionDue = false)
+                .exceptionallyCompose(failure ->
+                        mayRepeat(call, failure) ? configure(call) : CompletableFuture.failedFuture(failure));
+    }
+
+    /** Returns the change that gives a descriptor this node's options, in the same generation. */
+    private Change configured(CacheDescriptor present) {
+        String wanted = retention.applyTo(present.format());
+        return wanted.equals(present.format()) || !Retention.codecsOf(wanted).equals(format)
+                ? new Change.Keep()
+                : new Change.Replace(new CacheDescriptor(present.generation(), wanted).encode(), 0);
+    }
+
+    private static boolean mayRepeat(Operation<?> call, Throwable failure) {
+        return Failures.cause(failure) instanceof IndeterminateException && !call.isOver() && call.leftNanos() > 0;
     }
 
     private CompletableFuture<Answer> write(Operation<?> call, CacheRequest write, int guarded) {

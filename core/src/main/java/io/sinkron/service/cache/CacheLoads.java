@@ -205,7 +205,7 @@ final class CacheLoads<K, V> {
                             this::loaded,
                             parts.config().loadTimeout())
                     .handle((loaded, error) -> {
-                        count(parts.nanos() - began, error);
+                        parts.counters().loaded(parts.nanos() - began, error != null);
                         return error == null ? ended(claim, loaded) : failed(claim, Failures.cause(error));
                     })
                     .thenCompose(Function.identity());
@@ -219,15 +219,6 @@ final class CacheLoads<K, V> {
                 return new Loaded(value == null ? null : parts.format().encoded(key, value), null);
             } catch (SinkronException | BadRequestException unfit) {
                 return new Loaded(null, unfit);
-            }
-        }
-
-        private void count(long nanos, @Nullable Throwable error) {
-            UseCounters counters = parts.counters();
-            counters.loads.increment();
-            counters.loadNanos.add(nanos);
-            if (error != null) {
-                counters.loadFailures.increment();
             }
         }
 

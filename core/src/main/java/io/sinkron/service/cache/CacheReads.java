@@ -43,6 +43,7 @@ final class CacheReads<K, V> {
     private final CacheParts<K, V> parts;
     private final IdleRenewal<K, V> renewal;
     private final CacheLoads<K, V> loads;
+    private final CacheRefreshes<K, V> refreshes;
     private final boolean servesStale;
 
     /** The lines of entries that were read here; null if each reader needs an object of its own, or a hit may have to renew its entry. */
@@ -60,6 +61,7 @@ final class CacheReads<K, V> {
         this.readMode = parts.config().readMode();
         this.renewal = new IdleRenewal<>(parts);
         this.loads = new CacheLoads<>(parts);
+        this.refreshes = new CacheRefreshes<>(parts);
         this.servesStale = parts.config().partitionPolicy() == PartitionPolicy.SERVE_STALE;
         boolean areShared = parts.config().keys().isImmutable()
                 && parts.config().values().isImmutable()
@@ -82,7 +84,7 @@ final class CacheReads<K, V> {
     }
 
     /** The results of a hit, made once for all readers of a value. */
-    private record Decoded<V>(Optional<CacheEntry<V>> entry, Optional<V> value) {}
+    private record Decoded<V>(Optional<CacheEntry<V>> entry, Optional<V> value, long refreshMillis) {}
 
     /** As {@link #decoded}, but returns the value alone, and only for named caches. Allocates nothing. */
     Optional<V> decodedValue(K key) {
@@ -93,7 +95,8 @@ final class CacheReads<K, V> {
     @SuppressWarnings("unchecked") // what #hit has kept
     private Decoded<V> decodedNamed(K key, ReadMode mode) {
         Found lines = found == null || key == null ? null : found.get(key);
-        return lines == null ? null : (Decoded<V>) table.decoded(lines, mode, clock);
+        Decoded<V> decoded = lines == null ? null : (Decoded<V>) table.decoded(lines, mode, clock);
+        return decoded == null || refreshes.isDue(decoded.refreshMillis()) ? null : decoded;
     }
 
     /**
@@ -180,8 +183,7 @@ final class CacheReads<K, V> {
             }
             CompletableFuture<Value> read =
                     local != null ? renewal.renew(call, local) : loading(call, this::findOrStale);
-            return read.thenApply(value ->
-                    () -> decode(value, found -> Optional.of(parts.format().entry(key, found))));
+            return read.thenApply(value -> () -> decode(value, found -> entry(key, found)));
         }
 
         private CompletableFuture<Value> findOrStale(Optional<Wanted<K, V>> wanted) {
@@ -270,20 +272,28 @@ final class CacheReads<K, V> {
         return hit(key, local);
     }
 
+    /** Decodes the result of a read, which may begin a refresh. */
+    private Optional<CacheEntry<V>> entry(K key, Value read) {
+        Optional<CacheEntry<V>> entry = Optional.of(parts.format().entry(key, read));
+        refreshes.read(key, read);
+        return entry;
+    }
+
     private Optional<CacheEntry<V>> hit(K key, Value local) {
-        Optional<CacheEntry<V>> entry = Optional.of(parts.format().entry(key, local));
+        Optional<CacheEntry<V>> entry = entry(key, local);
         if (!isNamed) {
             return entry;
         }
         parts.counters().hit(true);
         Found lines =
                 found == null || local.isStale() ? null : parts.generation().find(local.key());
-        if (lines != null) {
+        long refreshMillis = parts.format().refreshMillis(local);
+        if (lines != null && !refreshes.isDue(refreshMillis)) {
             if (found.size() >= parts.config().maxEntries()) {
                 found.clear(); // most of them are of lines that have left
             }
             found.put(key, lines);
-            table.keep(lines, local, new Decoded<>(entry, entry.map(CacheEntry::value)));
+            table.keep(lines, local, new Decoded<>(entry, entry.map(CacheEntry::value), refreshMillis));
         }
         return entry;
     }

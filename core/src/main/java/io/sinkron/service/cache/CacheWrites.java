@@ -65,7 +65,8 @@ final class CacheWrites<K, V> {
         Labelled<K> labelled = labelled(key);
         long ttlMillis = ttlMillis(how);
         Function<Bytes, Put> request = line -> {
-            EntryFormat.Stored stored = parts.format().stored(encoded, false, ttlMillis, parts.clusterMillis());
+            EntryFormat.Stored stored =
+                    parts.format().stored(encoded, how.isLoaded(), ttlMillis, parts.clusterMillis());
             return new Put(
                     line,
                     stored.bytes(),
@@ -77,7 +78,8 @@ final class CacheWrites<K, V> {
         return ending(call, write(call, bytes, request, (put, answer) -> {
             long version = Refusals.expect(answer, Written.class).version();
             return afterwards(
-                    through.map(store -> store.written(call, labelled, put.key(), put.value(), () -> value, version)),
+                    through.filter(store -> !how.isLoaded())
+                            .map(store -> store.written(call, labelled, put.key(), put.value(), () -> value, version)),
                     () -> version);
         }));
     }
@@ -195,11 +197,11 @@ final class CacheWrites<K, V> {
     private Updater putting(K key, V value, PutOptions how) {
         Bytes encoded = parts.format().encoded(key, value);
         long ttlMillis = ttlMillis(how);
-        return (present, clusterMillis) -> replacing(encoded, ttlMillis, clusterMillis);
+        return (present, clusterMillis) -> replacing(encoded, how.isLoaded(), ttlMillis, clusterMillis);
     }
 
-    private Change replacing(Bytes encoded, long ttlMillis, long clusterMillis) {
-        EntryFormat.Stored stored = parts.format().stored(encoded, false, ttlMillis, clusterMillis);
+    private Change replacing(Bytes encoded, boolean isLoaded, long ttlMillis, long clusterMillis) {
+        EntryFormat.Stored stored = parts.format().stored(encoded, isLoaded, ttlMillis, clusterMillis);
         return new Change.Replace(stored.bytes(), stored.lineMillis());
     }
 
@@ -213,7 +215,7 @@ final class CacheWrites<K, V> {
             if (next == null) {
                 return present.isPresent() ? new Change.Remove() : new Change.Keep();
             }
-            return replacing(parts.format().encoded(key, next), ttlMillis, clusterMillis);
+            return replacing(parts.format().encoded(key, next), how.isLoaded(), ttlMillis, clusterMillis);
         };
         Change asking = new Change.Compute((present, clusterMillis, end) -> parts.callbacks()
                 .run(
@@ -268,8 +270,9 @@ final class CacheWrites<K, V> {
             CompletableFuture<Updated> done = answer instanceof TakenBack first
                     ? redo(call, labelled, update, first, ttlMillis(how))
                     : CompletableFuture.completedFuture(Refusals.expect(answer, Updated.class));
-            return done.thenCompose(
-                    updated -> afterwards(through(call, labelled, updated, isRemoval), () -> result.apply(updated)));
+            return done.thenCompose(updated -> afterwards(
+                    how.isLoaded() ? Optional.empty() : through(call, labelled, updated, isRemoval),
+                    () -> result.apply(updated)));
         }));
     }
 
@@ -288,7 +291,7 @@ final class CacheWrites<K, V> {
             }
             Bytes loaded = isLoaded ? EntryFormat.encodedIn(present.get().value()) : null;
             return loaded != null && EntryFormat.hash(loaded) == first.hash()
-                    ? replacing(loaded, ttlMillis, clusterMillis)
+                    ? replacing(loaded, false, ttlMillis, clusterMillis)
                     : update.updater().apply(present, clusterMillis);
         };
         Optional<Remember> redone =
@@ -367,6 +370,9 @@ final class CacheWrites<K, V> {
     }
 
     private long ttlMillis(PutOptions how) {
+        if (how.isLoaded() && parts.config().name().isEmpty()) {
+            throw Arguments.bad("asLoaded", "the cache without a name has no loaded values; use a cache with a name");
+        }
         return EntryFormat.ttlMillis(how.timeToLive().orElse(parts.config().timeToLive()));
     }
 

@@ -17,11 +17,16 @@ import java.util.Objects;
 
 /**
  * The encoding of a cache's keys and values in their lines. The cache without a name stores values as its codec makes them. A value of a named cache: a byte of flags; where it may be idle for a bounded time only, eight bytes that say when the entry
- * ends at the latest (in cluster time, 0 for never), since the line's own end moves with every use; then the codec's bytes. Thread-safe.
+ * ends at the latest (in cluster time, 0 for never), since the line's own end moves with every use; then the codec's bytes. A loaded value that is refreshed and has no time to live has those eight bytes, too: its end
+ * is {@link #ENDLESS_MILLIS} after its load. So every release reads it, and its age is known. Thread-safe.
  */
 final class EntryFormat<K, V> {
     private static final int LOADED = 1;
     private static final int IDLE = 2;
+
+    /** About 35,000 years. */
+    private static final long ENDLESS_MILLIS = 1L << 50;
+
     private static final int MAX_SHOWN_CHARACTERS = 80;
 
     private final CacheConfig<K, V> config;
@@ -98,11 +103,12 @@ final class EntryFormat<K, V> {
         }
         byte[] bytes = encoded.array();
         boolean isIdle = idleMillis > 0;
-        int head = isIdle ? 1 + Long.BYTES : 1;
+        boolean isDated = isLoaded && ttlMillis == 0 && !config.refreshAfter().isZero();
+        int head = isIdle || isDated ? 1 + Long.BYTES : 1;
         ByteBuffer stored = ByteBuffer.allocate(head + bytes.length);
-        stored.put((byte) ((isLoaded ? LOADED : 0) | (isIdle ? IDLE : 0)));
-        long endMillis = ttlMillis == 0 ? 0 : clusterMillis + ttlMillis;
-        if (isIdle) {
+        stored.put((byte) ((isLoaded ? LOADED : 0) | (head > 1 ? IDLE : 0)));
+        long endMillis = isDated ? clusterMillis + ENDLESS_MILLIS : ttlMillis == 0 ? 0 : clusterMillis + ttlMillis;
+        if (head > 1) {
             stored.putLong(endMillis);
         }
         return new Stored(
@@ -149,9 +155,33 @@ final class EntryFormat<K, V> {
         return Arrays.copyOfRange(stored.array(), head, stored.size());
     }
 
+    /** Whether the bytes contain the time at which the entry ends. */
+    static boolean hasEnd(Bytes stored) {
+        return (stored.at(0) & IDLE) != 0 && stored.buffer().getLong(1) != 0;
+    }
+
     /** Whether the loader has brought the value. */
     static boolean isLoaded(Bytes stored) {
         return (stored.at(0) & LOADED) != 0;
+    }
+
+    /**
+     * Returns the cluster time from which on a read refreshes this value; {@link Long#MAX_VALUE} for never. A value of
+     * unknown age, which a node with other options has loaded, is due at once.
+     */
+    long refreshMillis(Value read) {
+        if (config.refreshAfter().isZero() || !isLoaded(read.value())) {
+            return Long.MAX_VALUE;
+        }
+        long endMillis = (read.value().at(0) & IDLE) == 0
+                ? read.expiresAtMillis()
+                : read.value().buffer().getLong(1);
+        long lifeMillis = endMillis >= ENDLESS_MILLIS
+                ? ENDLESS_MILLIS
+                : config.timeToLive().toMillis();
+        return lifeMillis == 0
+                ? 0
+                : endMillis - lifeMillis + config.refreshAfter().toMillis();
     }
 
     /** How long the line of an entry has to live from now on that is used now; 0 if it needn't be written for that. */

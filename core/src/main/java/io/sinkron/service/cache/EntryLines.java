@@ -31,6 +31,11 @@ abstract class EntryLines {
     /** Makes a write of an entry; answered with {@link CacheAnswer.Outdated} if the generation of its line is over. */
     abstract CompletableFuture<Answer> write(Operation<?> call, CacheRequest write);
 
+    /** Gives the cluster the options of the cache that count for all nodes, unless it has them. */
+    CompletableFuture<Void> configure(Operation<?> call) {
+        return CompletableFuture.completedFuture(null);
+    }
+
     /** Returns the generation that this node has read last; 0 for none. */
     abstract long lastKnown();
 

@@ -106,7 +106,7 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
         return parts.lines()
                 .declare(region)
                 .thenCompose(declared -> parts.generation().read(call))
-                .thenAccept(generation -> {});
+                .thenCompose(generation -> parts.generation().configure(call));
     }
 
     @Override

@@ -21,13 +21,14 @@ final class UseCounters {
     final LongAdder remoteHits = new LongAdder();
 
     final LongAdder misses = new LongAdder();
-    final LongAdder loads = new LongAdder();
-    final LongAdder loadFailures = new LongAdder();
-    final LongAdder loadNanos = new LongAdder();
+    private final LongAdder loads = new LongAdder();
+    private final LongAdder loadFailures = new LongAdder();
+    private final LongAdder loadNanos = new LongAdder();
     final LongAdder writerFailures = new LongAdder();
 
     private final LongAdder slowComputes = new LongAdder();
     private final AtomicLong undecodable = new AtomicLong();
+    private final AtomicLong failedRefreshes = new AtomicLong();
     private final String cache;
     private final long maxComputeNanos;
 
@@ -60,6 +61,28 @@ final class UseCounters {
             LOG.warn(
                     "An entry of the cache '{}' does not decode and is loaded anew; {} such in all. Give a codec a"
                             + " new id when its bytes change",
+                    cache,
+                    count,
+                    failure);
+        }
+    }
+
+    /** Counts a call of the loader. */
+    void loaded(long nanos, boolean hasFailed) {
+        loads.increment();
+        loadNanos.add(nanos);
+        if (hasFailed) {
+            loadFailures.increment();
+        }
+    }
+
+    /** A refresh has failed, which no caller sees. The first is logged, the second, the fourth… */
+    void refreshFailed(Throwable failure) {
+        long count = failedRefreshes.incrementAndGet();
+        if (Long.bitCount(count) == 1) {
+            LOG.warn(
+                    "The loader of the cache '{}' failed to refresh an entry, which keeps its old value; {} such in"
+                            + " all. Check the loader's store",
                     cache,
                     count,
                     failure);
