@@ -420,9 +420,13 @@ public sealed interface QueueAnswer extends Answer {
     /**
      * The queue has no room for these messages: none was stored.
      *
-     * @param maxLength the most messages that the queue may hold, see {@link QueueSettings#maxLength}
+     * @param maxLength the most messages that the queue may hold, see {@link QueueSettings#maxLength}; 0 if the store
+     *     is out of memory
      */
     record QueueFull(long maxLength) implements QueueAnswer, Refusal {
+        /** The answer of an external store that has no memory left for any queue. */
+        public static final QueueFull OUT_OF_MEMORY = new QueueFull(0);
+
         @Override
         public String code() {
             return "queue-full";
@@ -430,7 +434,10 @@ public sealed interface QueueAnswer extends Answer {
 
         @Override
         public String detail() {
-            return "The queue holds its maximum of " + maxLength + " messages";
+            return maxLength == 0
+                    ? "Redis, or the other store of the queues, is full (out of memory): consume or purge messages,"
+                            + " shorten deduplication windows, or raise maxmemory"
+                    : "The queue holds its maximum of " + maxLength + " messages";
         }
 
         @Override

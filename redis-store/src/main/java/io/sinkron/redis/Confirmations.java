@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Waits until replicas and the disk have the writes of one connection. {@code WAIT} and {@code WAITAOF} cover all
- * earlier commands of their connection, and block all later ones. So one of each is under way at a time, and serves
- * every call that was answered before it. Thread-safe.
+ * that Redis had done up to their connection's last write, and block all later commands. So one of each is under way at
+ * a time, and serves every call that was answered before it. Thread-safe.
  */
 @NullMarked
 final class Confirmations {

@@ -65,6 +65,13 @@ final class QueueKeys {
                 .toList();
     }
 
+    /** Those that {@link Script#EXPIRE} takes. */
+    static List<byte[]> expiring(String prefix, String queue) {
+        return Stream.of("meta", "dedups", "dedup-ages", "requests")
+                .map(suffix -> key(prefix, queue, suffix))
+                .toList();
+    }
+
     static byte[] meta(String prefix, String queue) {
         return key(prefix, queue, "meta");
     }

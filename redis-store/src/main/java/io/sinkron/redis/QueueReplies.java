@@ -80,7 +80,8 @@ final class QueueReplies {
             case 'V' -> new QueueAnswer.Redriven(number(reply, 1), Long.parseLong(text(reply, 2)));
             case 'L' -> new QueueAnswer.Done();
             case 'e' -> new QueueAnswer.StaleEpoch(Long.parseLong(text(reply, 1)));
-            case 'f', 'o' -> new QueueAnswer.QueueFull(number(reply, 1));
+            case 'f' -> new QueueAnswer.QueueFull(number(reply, 1));
+            case 'o' -> QueueAnswer.QueueFull.OUT_OF_MEMORY;
             default -> throw unknown(code);
         };
     }
@@ -163,8 +164,8 @@ final class QueueReplies {
     static boolean isNotCreated(Object reply) {
         return isOutOfMemory(reply)
                 && reply instanceof List<?> list
-                && list.size() > 2
-                && list.get(2) instanceof Long exists
+                && list.size() > 1
+                && list.get(1) instanceof Long exists
                 && exists == 0;
     }
 

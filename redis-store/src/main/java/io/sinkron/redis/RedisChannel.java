@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -201,6 +202,30 @@ final class RedisChannel {
                 .thenCompose(stage -> stage);
         dispatch(commands); // the connection's state is updated before the answer
         return answer;
+    }
+
+    /**
+     * Waits until replicas and the disk have all that the server has done so far, as far as the options ask for that.
+     * From Redis 7.2 on a wait covers only the writes of its connection, so an answer that rests on another
+     * connection's write needs this. Fails as "maybe applied".
+     *
+     * @param asked the {@link #connection} from before the calls that are to be covered
+     * @param hash any hash at the server; it isn't changed
+     */
+    CompletionStage<?> confirmAll(Object asked, byte[] hash) {
+        Link current = link;
+        if (current != null && current == asked && !current.confirmations.areNeeded()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return run(new Call(Script.MARK, List.of(hash), List.of())).handle((marked, error) -> {
+            if (error != null || link != asked) {
+                String reason = error == null
+                        ? "the connection to Redis was lost before the confirmation"
+                        : StoreErrors.of(error).getMessage();
+                throw new CompletionException(new StoreException(reason, true));
+            }
+            return marked;
+        });
     }
 
     /** Some members of a sorted set with their scores, behind the cursor for the next ones: what {@code ZSCAN} answers. */

@@ -31,6 +31,10 @@ final class RedisMemoryStore implements MemoryStore {
 
     private static final long MAX_NUMBER = 1L << 53;
 
+    /** The connection and the view of a read. */
+    private record Reading(Object connection, long epoch) {}
+
+    private final boolean isStrict;
     private final byte[] prefix;
     private final byte[] shared;
     private final byte[] absentMillis;
@@ -38,11 +42,15 @@ final class RedisMemoryStore implements MemoryStore {
     private final Runnable onClose;
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
+    /** The reads that can show only confirmed writes; null for none. */
+    private volatile Reading confirmedReading;
+
     RedisMemoryStore(RedisOptions options, RedisRoutes routes, Runnable onClose) {
         String start = routes.isCluster() ? "{" + options.prefix() + "}" : options.prefix(); // all in one slot
         this.prefix = (start + ":mem:").getBytes(StandardCharsets.UTF_8);
         this.shared = (start + ":memory").getBytes(StandardCharsets.UTF_8);
         this.absentMillis = ascii(options.absentLifetime().toMillis());
+        this.isStrict = options.acknowledge().isStrict();
         this.routes = routes;
         this.onClose = onClose;
     }
@@ -61,14 +69,46 @@ final class RedisMemoryStore implements MemoryStore {
             return CompletableFuture.failedFuture(refusal);
         }
         List<RedisChannel.Call> calls = operations.stream().map(this::call).toList();
-        List<CompletableFuture<List<Object>>> replies = routes.memory(shared).runAll(calls).stream()
+        RedisChannel channel = routes.memory(shared);
+        Object connection = channel.connection();
+        List<CompletableFuture<List<Object>>> replies = channel.runAll(calls).stream()
                 .map(CompletionStage::toCompletableFuture)
                 .toList();
         return CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
+                .thenCompose(all -> confirmed(operations, replies, channel, connection))
                 .handle((all, error) -> error == null
                         ? checked(replies)
                         : CompletableFuture.<List<MemoryAnswer>>failedFuture(failure(replies, error)))
                 .thenCompose(stage -> stage);
+    }
+
+    /**
+     * Waits for the writes of other connections on which the replies may rest. An operation that wrote nothing may have
+     * found its work done. A read may show a write of an earlier view, whose node didn't live to see it confirmed.
+     * After the first read of a view, the fence lets no further one of those in.
+     */
+    private CompletionStage<?> confirmed(
+            List<MemoryOp> operations,
+            List<CompletableFuture<List<Object>>> replies,
+            RedisChannel channel,
+            Object connection) {
+        Reading known = confirmedReading;
+        Reading reading = known;
+        boolean isCovered = true;
+        for (int i = 0; isStrict && i < operations.size(); i++) {
+            List<Object> reply = replies.get(i).join();
+            int code = !reply.isEmpty() && reply.get(0) instanceof byte[] text && text.length > 0 ? text[0] : 0;
+            if (code == 'g' || code == 'a') {
+                reading = new Reading(connection, operations.get(i).epoch());
+                isCovered &= reading.equals(known);
+            } else {
+                isCovered &= code == 's' || code == 'f';
+            }
+        }
+        Reading last = reading;
+        return isCovered
+                ? CompletableFuture.completedFuture(null)
+                : channel.confirmAll(connection, shared).thenRun(() -> confirmedReading = last);
     }
 
     /** A memory that was never read may have lost its data. Then {@link #server} changes before any answer is used. */
@@ -160,7 +200,7 @@ final class RedisMemoryStore implements MemoryStore {
         try {
             return switch (code[0]) {
                 case 'f' -> new MemoryAnswer.Fenced(number(value));
-                case 's' -> new MemoryAnswer.Stored(number(value));
+                case 's', 'k' -> new MemoryAnswer.Stored(number(value));
                 case 'x' -> swept(code, value);
                 case 'g' -> new MemoryAnswer.Fetched(decode(value));
                 case 'a' -> new MemoryAnswer.Fetched(MemoryValue.absent(number(value)));

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * the one before it was answered, so that operations are done in order whatever fails. Each queue has its connection, so what is sent for it stays in
  * order.
  *
- * <p>When Redis is out of memory, enqueues are answered with {@link QueueAnswer.QueueFull}, naming how many messages the queue holds now: moves
+ * <p>When Redis is out of memory, enqueues are answered with {@link QueueAnswer.QueueFull#OUT_OF_MEMORY}: moves
  * and the other operations of the batch are done, as they make room.
  */
 final class RedisQueueStore implements QueueStore {
@@ -41,6 +42,8 @@ final class RedisQueueStore implements QueueStore {
     private final Supplier<String> clock;
     private final Runnable onClose;
     private final QueueIndex index;
+    private final IdExpiry expiry;
+    private final Future<?> ticks;
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
     /** Tells the calls of this store from those of others, also of others in the same epoch. */
@@ -59,6 +62,8 @@ final class RedisQueueStore implements QueueStore {
         this.clock = parts.clock();
         this.onClose = onClose;
         this.index = new QueueIndex(routes, options.prefix());
+        this.expiry = new IdExpiry(routes, options.prefix(), clock);
+        this.ticks = routes.everySecond(expiry::tick);
     }
 
     /** A list of operations in progress. One script call runs at a time; its answer starts the next one. */
@@ -255,6 +260,7 @@ final class RedisQueueStore implements QueueStore {
             return CompletableFuture.failedFuture(refusal);
         }
         Execution execution = new Execution(queue, epoch, operations);
+        var unused = execution.result.whenComplete((answers, error) -> expiry.used(queue, operations));
         execution.next();
         return execution.result;
     }
@@ -279,6 +285,7 @@ final class RedisQueueStore implements QueueStore {
     @Override
     public void close() {
         if (isClosed.compareAndSet(false, true)) {
+            ticks.cancel(false);
             routes.closeQueues();
             onClose.run();
         }

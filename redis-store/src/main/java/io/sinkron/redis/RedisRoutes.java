@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -151,6 +152,11 @@ final class RedisRoutes implements AutoCloseable {
     /** Why this cluster may not use the keys any more; null if it may. */
     StoreException refusal() {
         return servers.owner().refusal();
+    }
+
+    /** Runs a task that doesn't block once a second, until it is cancelled or the connections are closed. */
+    Future<?> everySecond(Runnable task) {
+        return servers.timer().scheduleWithFixedDelay(task, 1, 1, TimeUnit.SECONDS);
     }
 
     private void check() {

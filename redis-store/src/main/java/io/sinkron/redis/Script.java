@@ -14,6 +14,9 @@ import java.util.HexFormat;
 
 /** A Lua script of this package and the SHA-1 by which Redis knows it once it has seen it. Immutable. */
 final class Script {
+    /** What is added to the time of an idempotency key among the ages of a queue's deduplication ids. */
+    private static final String KEYED = constant("KEYED", 1L << 51);
+
     /**
      * The operations on queues, for a Redis without functions. It defines a script's functions at each call, so those
      * that plain messages don't need are defined only on demand.
@@ -31,6 +34,12 @@ final class Script {
 
     /** Reads the numbers of one queue, without its owner. */
     static final Script COUNT = of("count.lua");
+
+    /** Removes the deduplication ids and idempotency keys of one queue whose time is over, without its owner. */
+    static final Script EXPIRE = new Script(KEYED + read("expire.lua"));
+
+    /** A write that leaves nothing. */
+    static final Script MARK = of("mark.lua");
 
     /** Puts a queue on the list, even if Redis is full. */
     static final Script LIST = of("list.lua");
@@ -64,6 +73,7 @@ final class Script {
                 + constant("MOST_AT_ONCE", QueueArguments.PART_WEIGHT);
         return shared
                 + constant("SWEEP", QueueTable.RECEIVE_SWEEP_LIMIT)
+                + KEYED
                 + read("queue-1-state.lua", "queue-2-plain.lua")
                 + "local function defineIndexed()\n"
                 + shared
@@ -79,7 +89,7 @@ final class Script {
     }
 
     /** Defines a number in Lua that must be the same as in Java. */
-    private static String constant(String name, int value) {
+    private static String constant(String name, long value) {
         return "local " + name + " = " + value + "\n";
     }
 

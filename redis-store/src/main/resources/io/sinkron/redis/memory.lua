@@ -46,7 +46,7 @@ end
 
 local version = redis.call('HGET', KEYS[1], 'version') or '0'
 if tonumber(ARGV[3]) <= tonumber(version) then
-  return { 's', version }
+  return { 'k', version } -- kept: 's' says that this call has written, which RedisMemoryStore relies on
 end
 
 if version ~= '0' and ARGV[5] ~= 'stored' then

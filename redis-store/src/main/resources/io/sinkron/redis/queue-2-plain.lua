@@ -35,7 +35,7 @@ end
 local HOUR = 3600000  -- ms that the nonce of a request is kept
 local PRUNE_EACH = 64 -- enqueued messages between two searches for expired requests; sweeps search as well
 
--- The size of a random sample of requests. There is no index of their ages, because most are settled soon.
+-- The size of a random sample of requests. Nonces have no index of their ages, because most are settled soon.
 local DRAWN = 32
 
 local function pruneRequests(now, limit)
@@ -60,13 +60,19 @@ local function memoryOf(key, fingerprint, items, now)
   return pack('>i8', byte(key) == 35 and now + HOUR - DAY or now) .. fingerprint .. items .. SPACE
 end
 
--- Writes keys and memories of requests in turn, whose messages came behind that sequence.
+-- Writes keys and memories of requests in turn, whose messages came behind that sequence. For expire.lua, an idempotency key also gets an entry among the
+-- ages of the dedup ids: behind a byte that no id has, and later by KEYED, where release 0.2.0 doesn't look.
 local function remember(memories, behind, now)
   if floor(sequence / PRUNE_EACH) > floor(behind / PRUNE_EACH) then
     pruneRequests(now, SWEEP)
   end
   for from = 1, #memories, CHUNK do
     write('HSET', PREFIX .. 'requests', unpack(memories, from, math.min(from + CHUNK - 1, #memories)))
+  end
+  for i = 1, #memories, 2 do
+    if byte(memories[i]) ~= 35 then
+      write('ZADD', PREFIX .. 'dedup-ages', format('%.0f', KEYED + now), '\255' .. memories[i])
+    end
   end
 end
 

@@ -146,7 +146,7 @@ local function decided(request, memory, now)
   if memory and now - unpackStruct('>i8', memory) < DAY then
     return sub(memory, 9, 16) == request.fingerprint and 'E' .. sub(memory, 17) or 'i'
   end
-  return isFull and not request.isMove and { 'o', call('HLEN', BODY), exists and 1 or 0 } -- the source of a move frees as much
+  return isFull and not request.isMove and { 'o', exists and 1 or 0 } -- the source of a move frees as much
 end
 
 -- Gives a request's new messages the sequences behind one, and adds their keys and themselves to `coming`. `ids` and `stored` are from dedupsOf().

@@ -51,6 +51,10 @@ local function operate(now)
     return act(now)
   end
   if not exists then
+    if code == 'D' then
+      -- A repeated drop must write, or its wait for replicas would not cover the first one. Each repetition for a queue that exists writes its caller's turn.
+      keepAbsent()
+    end
     return repeated(code == 'R' and { 'R', -1, '0', 0, {}, -1, '0' } or 'u', times)
   end
   if open > 0 and (SEES_ALL_DELIVERIES[code] or code == 'R' and openDue <= now) then

@@ -225,7 +225,7 @@ class RedisFailuresTest {
                 stored++;
                 answer = run(store, QUEUE, enqueue(large)).get(0);
             }
-            assertEquals(new QueueAnswer.QueueFull(stored), answer);
+            assertEquals(QueueAnswer.QueueFull.OUT_OF_MEMORY, answer);
 
             redis.command(
                     "CONFIG", "SET", "maxmemory", "1"); // or else what was freed in between would do for a small one

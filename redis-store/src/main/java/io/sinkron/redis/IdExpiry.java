@@ -1,0 +1,131 @@
+package io.sinkron.redis;
+
+import io.sinkron.spi.QueueOp;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Removes deduplication ids and idempotency keys from Redis when their time is over. It needs no call of a queue, no
+ * claim and no free memory, so it also serves idle queues and a full Redis. It knows the queues that this store has
+ * used; an owner claims each of its queues when it starts. Thread-safe.
+ */
+@NullMarked
+final class IdExpiry {
+    /** Twice as many queues as an owner keeps. The sends and sweeps of further ones still remove ids. */
+    private static final int MAX_QUEUES = 1 << 17;
+
+    /** How many queues are visited side by side; a visit takes Redis about a millisecond at most. */
+    private static final int AT_ONCE = 4;
+
+    /** The longest pause between two visits of a queue that has ids, because Redis's clock may jump. */
+    private static final long MAX_PAUSE_MILLIS = 60_000;
+
+    private static final long SOON_MILLIS = 1_000;
+
+    private final RedisRoutes routes;
+    private final String prefix;
+    private final Supplier<String> clock;
+
+    /** When each queue is to be visited, by {@link System#nanoTime}. Guarded by this, as the fields below. */
+    private final Map<String, Long> visits = new HashMap<>();
+
+    private final Set<String> due = new LinkedHashSet<>();
+    private boolean isVisiting;
+
+    IdExpiry(RedisRoutes routes, String prefix, Supplier<String> clock) {
+        this.routes = routes;
+        this.prefix = prefix;
+        this.clock = clock;
+    }
+
+    /** Takes operations that have ended. They may have stored ids, or changed how long ids stay. */
+    void used(String queue, List<QueueOp> operations) {
+        long soonest = Long.MAX_VALUE;
+        for (QueueOp operation : operations) {
+            if (operation instanceof QueueOp.Claim || operation instanceof QueueOp.Configure) {
+                soonest = SOON_MILLIS;
+            } else if (operation instanceof QueueOp.Enqueue enqueue) {
+                // All else that an enqueue stores lasts longer than the longest pause.
+                boolean hasIds = enqueue.messages().stream()
+                        .anyMatch(message -> message.dedupId().isPresent());
+                soonest = Math.min(soonest, hasIds ? SOON_MILLIS : MAX_PAUSE_MILLIS);
+            }
+        }
+        if (soonest != Long.MAX_VALUE) {
+            visitIn(queue, soonest);
+        }
+    }
+
+    private synchronized void visitIn(String queue, long millis) {
+        if (millis == 0) {
+            due.add(queue);
+        } else if (visits.size() + due.size() < MAX_QUEUES || visits.containsKey(queue)) {
+            long at = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(millis, MAX_PAUSE_MILLIS));
+            visits.merge(queue, at, (one, other) -> one - other < 0 ? one : other);
+        }
+    }
+
+    /** Begins the visits that are due. Call this about once a second. */
+    void tick() {
+        synchronized (this) {
+            long now = System.nanoTime();
+            visits.entrySet().removeIf(visit -> {
+                boolean isDue = visit.getValue() - now <= 0;
+                if (isDue) {
+                    due.add(visit.getKey());
+                }
+                return isDue;
+            });
+            if (isVisiting) {
+                return;
+            }
+            isVisiting = true;
+        }
+        visitNext(true);
+    }
+
+    /** @param mayGoOn false after a failure; the next tick then continues */
+    private void visitNext(boolean mayGoOn) {
+        List<String> queues = take(mayGoOn && routes.refusal() == null ? AT_ONCE : 0);
+        if (!queues.isEmpty()) {
+            var unused = CompletableFuture.allOf(
+                            queues.stream().map(this::visit).toArray(CompletableFuture[]::new))
+                    .whenCompleteAsync(
+                            (all, error) -> visitNext(error == null),
+                            routes.owner().loop());
+        }
+    }
+
+    private synchronized List<String> take(int most) {
+        List<String> queues = new ArrayList<>(most);
+        for (Iterator<String> next = due.iterator(); next.hasNext() && queues.size() < most; ) {
+            queues.add(next.next());
+            next.remove();
+        }
+        isVisiting = !queues.isEmpty();
+        return queues;
+    }
+
+    private CompletableFuture<?> visit(String queue) {
+        List<byte[]> keys = QueueKeys.expiring(prefix, queue);
+        return routes.of(keys.get(0))
+                .channel()
+                .run(new RedisChannel.Call(Script.EXPIRE, keys, List.of(QueueArguments.ascii(clock.get())), false))
+                .thenApply(reply -> (Long) reply.get(0))
+                .whenComplete((millis, error) -> {
+                    if (error != null || millis >= 0) {
+                        visitIn(queue, error == null ? millis : SOON_MILLIS);
+                    }
+                })
+                .toCompletableFuture();
+    }
+}
