@@ -35,7 +35,11 @@ final class KeyOwner {
     private volatile StoreException refusal;
 
     /** The random number beside the id; empty until it is known. */
-    private volatile String number = "";
+    private String number = "";
+
+    private volatile int losses;
+
+    private final CompletableFuture<Void> owned = new CompletableFuture<>();
 
     KeyOwner(String prefix) {
         this.prefix = prefix;
@@ -52,14 +56,19 @@ final class KeyOwner {
         return refusal;
     }
 
+    /** Completes when Redis has first accepted a cluster as the owner. */
+    CompletionStage<Void> owned() {
+        return owned;
+    }
+
     /** Whether a cluster has said that the keys are its own. */
     boolean isKnown() {
         return clusterId != 0;
     }
 
-    /** Changes when Redis has lost the keys. */
-    String number() {
-        return number;
+    /** Returns how often this node has seen that Redis has lost the keys. */
+    int losses() {
+        return losses;
     }
 
     /** Makes the cluster the owner of the keys; fails if another one is, or if they are from before release 0.1.0. */
@@ -149,8 +158,10 @@ final class KeyOwner {
             isLost = clusterId == id && !number.isEmpty() && !number.equals(found);
             clusterId = id;
             number = found;
+            losses += isLost ? 1 : 0;
             refusal = null;
         }
+        owned.complete(null);
         if (isLost) {
             LOG.warn(
                     "Redis has lost all keys '{}:…' (FLUSHALL, or a restart without its data). Messages and cached values"

@@ -108,12 +108,14 @@ final class RedisChannel {
     private volatile Link link;
 
     /** Why there is none. */
-    private volatile String trouble = "";
+    private volatile String trouble = "not connected yet";
 
     private volatile long lostAt;
 
     /** The server of the newest connection. */
     private volatile String server = "";
+
+    private volatile List<String> warnings = List.of();
 
     /** @param first made by {@link RedisServers#connect} */
     RedisChannel(RedisServers servers, RedisServers.Server first, RedisOptions options) {
@@ -125,10 +127,21 @@ final class RedisChannel {
     static RedisChannel toNode(
             RedisServers servers, RedisServers.Target target, RedisOptions options, Consumer<Throwable> onMoved) {
         RedisChannel channel = new RedisChannel(servers, target, options, onMoved);
-        channel.trouble = "not connected yet";
-        channel.lostAt = System.nanoTime();
         channel.connect();
         return channel;
+    }
+
+    /** Connects to the primary at the URI by and by, after a first attempt has failed. */
+    static RedisChannel toPrimary(RedisServers servers, RedisOptions options, Throwable failure) {
+        RedisChannel channel = new RedisChannel(servers, servers.primary(), options, error -> {});
+        channel.trouble = StoreErrors.rootMessage(failure);
+        channel.connectLater();
+        return channel;
+    }
+
+    /** Refuses all calls. It stands for a cluster of which no primary is known yet. */
+    static RedisChannel toNowhere(RedisServers servers, RedisOptions options, Consumer<Throwable> onMoved) {
+        return new RedisChannel(servers, servers.primary(), options, onMoved);
     }
 
     private RedisChannel(
@@ -252,9 +265,9 @@ final class RedisChannel {
         return maxOutstanding;
     }
 
-    /** Returns what endangers acknowledged writes at the server; empty if there is no connection. */
-    Optional<List<String>> warnings() {
-        return Optional.ofNullable(link).map(current -> current.server.warnings());
+    /** Returns what endangers acknowledged writes at the server of the newest connection. */
+    List<String> warnings() {
+        return warnings;
     }
 
     /** Returns where it leads, and why there is no connection. */
@@ -296,7 +309,7 @@ final class RedisChannel {
 
     /** Names the server that calls go to: another one may lack the last writes. */
     String server() {
-        return server + " " + servers.owner().number();
+        return server + " " + servers.owner().losses();
     }
 
     /** Checks that the server still accepts writes, has this cluster's keys, and is still the one that the name resolves to. Call this periodically, since an idle connection detects no failures. */
@@ -388,6 +401,7 @@ final class RedisChannel {
         synchronized (this) {
             if (!isClosed) {
                 server = found.identity(); // before a call can get there
+                warnings = found.warnings();
                 reconnection.connected(System.nanoTime());
                 link = fresh;
             }

@@ -1,20 +1,22 @@
 package io.sinkron.redis;
 
 import io.sinkron.redis.RedisAddress.Host;
+import io.sinkron.redis.RedisServers.Slots;
 import io.sinkron.spi.StoreException;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashSet;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,7 +42,7 @@ final class RedisRoutes implements AutoCloseable {
     private final RedisServers servers;
     private final RedisOptions options;
     private final RedisStores.Parts parts;
-    private final boolean checksSlots;
+    private final Slots kind;
 
     /** With one address: serves the cache's memory. Null in a cluster. */
     private final RedisChannel first;
@@ -56,57 +58,81 @@ final class RedisRoutes implements AutoCloseable {
 
     private volatile Route anyNode;
 
-    private final List<String> warnings;
-    private boolean isClosed;
+    private volatile boolean isClosed;
     private int checks;
 
-    /**
-     * @param start how long the first connections may take
-     * @throws CompletionException if they fail
-     */
-    RedisRoutes(
+    private RedisRoutes(
             RedisServers servers,
-            RedisServers.Server server,
+            Slots kind,
+            Supplier<RedisChannel> channels,
             RedisOptions options,
-            RedisStores.Parts parts,
-            Duration start) {
+            RedisStores.Parts parts) {
         this.servers = servers;
         this.options = options;
         this.parts = parts;
-        this.checksSlots = server.slots() != RedisServers.Slots.NONE;
-        boolean isCluster = server.slots() == RedisServers.Slots.CLUSTER;
-        this.first = isCluster ? null : new RedisChannel(servers, server, options);
+        this.kind = kind;
+        boolean isCluster = kind == Slots.CLUSTER;
         this.slots = isCluster ? new ClusterSlots(servers, servers.address().hosts(), this::connect) : null;
-        try {
-            if (isCluster) {
-                server.connection().closeAsync();
-            }
-            for (int i = 0; !isCluster && i < options.connections(); i++) {
-                fixed.add(route(new RedisChannel(
-                        servers, servers.connect(start).toCompletableFuture().join(), options)));
-            }
-            this.warnings = isCluster ? awaitNodes(System.nanoTime() + start.toNanos()) : server.warnings();
-        } catch (CompletionException e) {
-            close();
-            throw e;
+        this.first = isCluster ? null : channels.get();
+        this.anyNode = isCluster ? route(RedisChannel.toNowhere(servers, options, error -> slots.refresh())) : null;
+        for (int i = 0; !isCluster && i < options.connections(); i++) {
+            fixed.add(route(channels.get()));
         }
         servers.timer().scheduleWithFixedDelay(this::check, CHECK_SECONDS, CHECK_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Waits until each primary is connected, also through a fail-over; returns their warnings. */
-    private List<String> awaitNodes(long deadline) {
+    /**
+     * Makes all connections.
+     *
+     * @param start how long they may take
+     * @throws CompletionException if one fails
+     */
+    static RedisRoutes connected(RedisServers servers, RedisOptions options, RedisStores.Parts parts, Duration start) {
+        Deque<RedisServers.Server> made = new ArrayDeque<>();
+        try {
+            do {
+                made.add(servers.connect(start).toCompletableFuture().join());
+            } while (made.getFirst().slots() != Slots.CLUSTER && made.size() <= options.connections());
+            RedisRoutes routes = new RedisRoutes(
+                    servers,
+                    made.getFirst().slots(),
+                    () -> new RedisChannel(servers, made.remove(), options),
+                    options,
+                    parts);
+            if (routes.slots != null) {
+                routes.awaitNodes(System.nanoTime() + start.toNanos());
+            }
+            return routes;
+        } finally {
+            made.forEach(unused -> unused.connection().closeAsync());
+        }
+    }
+
+    /**
+     * Connects by and by, as after the loss of the connections.
+     *
+     * @param kind how this Redis has spread its keys before
+     * @param failure why it can't be used now
+     */
+    static RedisRoutes connecting(
+            RedisServers servers, Slots kind, Throwable failure, RedisOptions options, RedisStores.Parts parts) {
+        return new RedisRoutes(servers, kind, () -> RedisChannel.toPrimary(servers, options, failure), options, parts);
+    }
+
+    /** Waits until each primary is connected, also through a fail-over. */
+    private void awaitNodes(long deadline) {
         while (true) {
-            Set<String> found = new LinkedHashSet<>();
             String trouble = slots.isKnown() ? "" : "no node tells where the slots are: " + slots.trouble();
             for (Route node : nodes.values()) {
-                Optional<List<String>> known = node.channel().warnings();
-                known.ifPresent(found::addAll);
-                trouble = known.isPresent() ? trouble : node.channel().trouble();
+                trouble = node.channel().connection() != null
+                        ? trouble
+                        : node.channel().trouble();
             }
             if (trouble.isEmpty()) {
-                return List.copyOf(found);
+                return;
             } else if (System.nanoTime() - deadline >= 0
                     || Thread.currentThread().isInterrupted()) {
+                close();
                 throw new CompletionException(new StoreException(trouble, false));
             }
             slots.refresh();
@@ -115,17 +141,24 @@ final class RedisRoutes implements AutoCloseable {
     }
 
     private Route route(RedisChannel channel) {
-        return new Route(channel, new QueueCalls(channel, parts, options.maxBatchBytes(), checksSlots));
+        return new Route(channel, new QueueCalls(channel, parts, options.maxBatchBytes(), isCluster()));
     }
 
     /** Whether keys that are used together need the same hash tag. */
     boolean isCluster() {
-        return checksSlots;
+        return kind != Slots.NONE;
     }
 
-    /** Returns what endangered acknowledged writes when the first connections were made. */
+    Slots kind() {
+        return kind;
+    }
+
+    /** Returns what endangers acknowledged writes at the servers of the newest connections. */
     List<String> warnings() {
-        return warnings;
+        return channels()
+                .flatMap(channel -> channel.warnings().stream())
+                .distinct()
+                .toList();
     }
 
     /** Returns the route to a key. */
@@ -160,6 +193,9 @@ final class RedisRoutes implements AutoCloseable {
     }
 
     private void check() {
+        if (isClosed) {
+            return;
+        }
         if (slots != null) {
             slots.refresh();
             owner().checkOwner();

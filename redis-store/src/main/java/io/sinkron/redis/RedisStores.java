@@ -3,8 +3,10 @@ package io.sinkron.redis;
 import io.sinkron.spi.MemoryStore;
 import io.sinkron.spi.QueueStore;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -22,6 +24,9 @@ public final class RedisStores implements AutoCloseable {
 
     /** Bounds a first connection as a whole; its steps have bounds of their own, but a busy machine may take long over each. */
     private static final Duration START = Duration.ofSeconds(30);
+
+    /** How long a node waits for a Redis that it has served with, before it starts without it. */
+    private static final Duration START_IF_KNOWN = Duration.ofSeconds(3);
 
     /**
      * The parts that tests replace.
@@ -47,14 +52,11 @@ public final class RedisStores implements AutoCloseable {
     private final RedisRoutes routes;
     private final RedisQueueStore queueStore;
     private final RedisMemoryStore memoryStore;
-    private final List<String> warnings;
     private final AtomicInteger openStores = new AtomicInteger(2);
 
-    private RedisStores(RedisServers servers, RedisOptions options, Parts parts) {
+    private RedisStores(RedisServers servers, RedisRoutes routes, RedisOptions options, Parts parts) {
         this.servers = servers;
-        RedisServers.Server first = servers.connect(START).toCompletableFuture().join();
-        this.routes = new RedisRoutes(servers, first, options, parts, START);
-        this.warnings = routes.warnings();
+        this.routes = routes;
         this.queueStore = new RedisQueueStore(options, routes, parts, this::storeClosed);
         this.memoryStore = new RedisMemoryStore(options, routes, this::storeClosed);
     }
@@ -77,9 +79,31 @@ public final class RedisStores implements AutoCloseable {
     }
 
     /**
+     * Connects for a node with a data directory, so that the node can restart while Redis is away. Once a node has served
+     * with this address and prefix, the directory says so. From then on this method returns within seconds even if Redis
+     * is unreachable or refuses the password. The node then serves locks, and takes up queues and caches when Redis
+     * returns. With any other address it fails as {@link #connect(String, RedisOptions)} does, so a mistake shows at once.
+     *
+     * <pre>{@code
+     * RedisStores stores = RedisStores.connect(uri, RedisOptions.DEFAULT, directory);
+     * builder.dataDirectory(directory).queueStore(stores.queueStore()).memoryStore(stores.memoryStore()).start();
+     * }</pre>
+     *
+     * @param uri as for {@link #connect(String, RedisOptions)}
+     * @param options bounds and timeouts; {@link RedisOptions#DEFAULT} suits most
+     * @param dataDirectory the node's data directory; it gets a small file {@code redis}, without any password
+     * @return the stores; close both to close the connections
+     * @throws IOException if the node has not served with this Redis and can't use it, or if a TLS file can't be used
+     * @throws IllegalArgumentException for a URI that is none
+     */
+    public static RedisStores connect(String uri, RedisOptions options, Path dataDirectory) throws IOException {
+        return connect(uri, options, Parts.real(), Optional.of(dataDirectory));
+    }
+
+    /**
      * Checks a URI without connecting, for example while a configuration is read.
      *
-     * @param uri as for {@link #connect}
+     * @param uri as for {@link #connect(String, RedisOptions)}
      * @return the same URI with its user and password percent-encoded, so that any parser finds their end
      * @throws IllegalArgumentException for a URI that is none; its message has no part of a password
      */
@@ -89,16 +113,34 @@ public final class RedisStores implements AutoCloseable {
     }
 
     /** For tests. */
-    static RedisStores connect(String uri, RedisOptions given, Parts parts) throws IOException {
+    static RedisStores connect(String uri, RedisOptions options, Parts parts) throws IOException {
+        return connect(uri, options, parts, Optional.empty());
+    }
+
+    private static RedisStores connect(String uri, RedisOptions given, Parts parts, Optional<Path> directory)
+            throws IOException {
         RedisOptions options =
                 given.withAcknowledge(Acknowledge.in(uri, given.acknowledge()), given.acknowledgeTimeout());
         RedisServers servers = new RedisServers(uri, options, FreshNames.ofThisMachine());
+        Optional<KnownRedis> known = directory.map(path -> new KnownRedis(path, servers.address(), options.prefix()));
+        RedisRoutes routes = routes(servers, known.flatMap(KnownRedis::slots), options, parts);
+        known.ifPresent(
+                file -> servers.owner().owned().thenRunAsync(() -> file.served(routes.kind()), servers.timer()));
+        servers.address().warnings().forEach(warning -> LOG.warn("{}", warning));
+        routes.warnings().forEach(warning -> LOG.warn("{}", warning));
+        return new RedisStores(servers, routes, options, parts);
+    }
+
+    /** @param known how the Redis has spread its keys, if the node has served with it */
+    private static RedisRoutes routes(
+            RedisServers servers, Optional<RedisServers.Slots> known, RedisOptions options, Parts parts)
+            throws IOException {
         try {
-            RedisStores stores = new RedisStores(servers, options, parts);
-            servers.address().warnings().forEach(warning -> LOG.warn("{}", warning));
-            stores.warnings.forEach(warning -> LOG.warn("{}", warning));
-            return stores;
+            return RedisRoutes.connected(servers, options, parts, known.isPresent() ? START_IF_KNOWN : START);
         } catch (CompletionException e) {
+            if (known.isPresent()) {
+                return RedisRoutes.connecting(servers, known.get(), e, options, parts);
+            }
             servers.close();
             throw new IOException("no Redis at " + servers + ": " + StoreErrors.rootMessage(e), e);
         }
@@ -115,11 +157,11 @@ public final class RedisStores implements AutoCloseable {
     }
 
     /**
-     * {@return what endangers acknowledged writes, as seen when the connection was made} One sentence for each
+     * {@return what endangers acknowledged writes, as seen on the newest connection} One sentence for each
      * risk; empty if there is none.
      */
     public List<String> durabilityWarnings() {
-        return warnings;
+        return routes.warnings();
     }
 
     /** Closes both stores. Idempotent. */

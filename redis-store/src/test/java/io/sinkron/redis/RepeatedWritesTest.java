@@ -138,7 +138,7 @@ class RepeatedWritesTest {
                 .filter(line -> line.contains(" "))
                 .findFirst()
                 .orElseThrow();
-        String[] nameAndTurn = caller.split(" ");
+        String[] nameAndTurn = caller.split(" ", 2);
         primary.command(
                 "HSET", "sinkron:fence", nameAndTurn[0], nameAndTurn[0] + " " + (Long.parseLong(nameAndTurn[1]) + 1));
         reconnect();

@@ -54,6 +54,7 @@ public final class Services {
     private long epochBehindCalls;
     private boolean hasBeenMember;
     private boolean isServing;
+    private boolean isAnnounced;
     private boolean isLeaving;
     private boolean isClosing;
 
@@ -186,7 +187,7 @@ public final class Services {
         View view = state.view().current();
         hasBeenMember |= view.has(self, incarnation);
         if (memoryServers.isRenewal(view) && state.settings().is(Setting.EXTERNAL_MEMORY)) {
-            lapsed(now);
+            serve(false, now); // drops what was read from main memory; the lease goes on
         }
         if (state.view().isActive()) {
             viewActive(state, now);
@@ -256,6 +257,7 @@ public final class Services {
         boolean isMember =
                 views.active().has(self, incarnation) && views.current().has(self, incarnation);
         serve(isMember && lease.isValid(now), now);
+        announce();
     }
 
     /** Stops serving if the lease has ended since the last check, so that waiting operations don't reach the stores. */
@@ -271,6 +273,7 @@ public final class Services {
      */
     public void lapsed(long now) {
         serve(false, now);
+        announce();
     }
 
     private void serve(boolean canServe, long now) {
@@ -284,9 +287,13 @@ public final class Services {
         for (Service service : all) {
             service.lease(canServe, now);
         }
-        if (!isClosing) { // a stopping node returns its lease on purpose
-            outputs.publish(canServe ? new NodeEvent.LeaseGained() : new NodeEvent.LeaseLost());
+    }
+
+    private void announce() {
+        if (isServing != isAnnounced && !isClosing) { // a stopping node returns its lease on purpose
+            outputs.publish(isServing ? new NodeEvent.LeaseGained() : new NodeEvent.LeaseLost());
         }
+        isAnnounced = isServing;
     }
 
     /**
