@@ -11,7 +11,7 @@
 
   <name>Sinkron</name>
   <description>Locks, queues and coherent caches for JVM clusters, embedded in your process.</description>
-  <url>https://sinkron.io</url>
+  <url>${release.url}</url>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -21,12 +21,11 @@
   <developers>
     <developer>
       <name>The Sinkron maintainers</name>
-      <url>https://sinkron.io</url>
     </developer>
   </developers>
   <scm>
-    <connection>scm:git:https://sinkron.io/sinkron.git</connection>
-    <url>https://sinkron.io/sinkron</url>
+    <connection>${release.scm}</connection>
+    <url>${release.url}</url>
   </scm>
 
   <modules>
@@ -45,6 +44,11 @@
     <java.release>17</java.release>
     <!-- Programs of the project set this, as they aren't libraries. -->
     <skipPublishing>false</skipPublishing>
+    <!-- The project's web page and its repository (scm:git:…). The command that publishes a release names them. -->
+    <release.url/>
+    <release.scm/>
+    <!-- The phase that makes the jars of sources and Javadoc. "package" and "verify" don't reach it. -->
+    <attach.phase>install</attach.phase>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
@@ -113,6 +117,8 @@
     <nullaway.version>0.14.4</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <spotbugs.version>4.10.4</spotbugs.version>
+    <flatten-maven-plugin.version>1.7.3</flatten-maven-plugin.version>
+    <maven-assembly-plugin.version>3.8.0</maven-assembly-plugin.version>
     <maven-clean-plugin.version>3.5.0</maven-clean-plugin.version>
     <maven-compiler-plugin.version>3.16.0</maven-compiler-plugin.version>
     <maven-dependency-plugin.version>3.11.0</maven-dependency-plugin.version>
@@ -564,6 +570,89 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-source-plugin</artifactId>
+        <version>${maven-source-plugin.version}</version>
+        <configuration>
+          <skipSource>${skipPublishing}</skipSource>
+        </configuration>
+        <executions>
+          <execution>
+            <id>sources</id>
+            <phase>${attach.phase}</phase>
+            <goals>
+              <goal>jar-no-fork</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <version>${maven-javadoc-plugin.version}</version>
+        <configuration>
+          <skip>${skipPublishing}</skip>
+          <doclint>all,-missing</doclint>
+          <quiet>true</quiet>
+          <notimestamp>true</notimestamp>
+          <archive>
+            <addMavenDescriptor>false</addMavenDescriptor>
+          </archive>
+        </configuration>
+        <executions>
+          <execution>
+            <id>javadoc</id>
+            <phase>${attach.phase}</phase>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- The license in the Javadoc's jar; the others have it as a resource. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-resources-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>license-of-javadoc</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>copy-resources</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/reports/apidocs/META-INF</outputDirectory>
+              <resources>
+                <resource>
+                  <directory>${maven.multiModuleProjectDirectory}</directory>
+                  <includes>
+                    <include>LICENSE</include>
+                  </includes>
+                </resource>
+              </resources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- Maven's own execution would come first in its phase, before the sources and the Javadoc are there. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-install-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-install</id>
+            <phase>none</phase>
+          </execution>
+          <execution>
+            <id>with-sources</id>
+            <phase>install</phase>
+            <goals>
+              <goal>install</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
@@ -571,64 +660,60 @@
     <!-- What Maven Central asks for: mvn -Prelease deploy, with a key of GnuPG and the server "central" in settings.xml. -->
     <profile>
       <id>release</id>
+      <properties>
+        <attach.phase>package</attach.phase>
+      </properties>
       <build>
         <plugins>
+          <!-- A published pom must have the addresses themselves, as its readers lack the properties. -->
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-source-plugin</artifactId>
-            <version>${maven-source-plugin.version}</version>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>flatten-maven-plugin</artifactId>
+            <version>${flatten-maven-plugin.version}</version>
+            <inherited>false</inherited>
             <executions>
               <execution>
-                <id>sources</id>
+                <id>addresses</id>
+                <phase>process-resources</phase>
                 <goals>
-                  <goal>jar-no-fork</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-javadoc-plugin</artifactId>
-            <version>${maven-javadoc-plugin.version}</version>
-            <configuration>
-              <skip>${skipPublishing}</skip>
-              <doclint>all,-missing</doclint>
-              <quiet>true</quiet>
-              <notimestamp>true</notimestamp>
-              <archive>
-                <addMavenDescriptor>false</addMavenDescriptor>
-              </archive>
-            </configuration>
-            <executions>
-              <execution>
-                <id>javadoc</id>
-                <goals>
-                  <goal>jar</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
-          <!-- The license in the Javadoc's jar; the others have it as a resource. -->
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-resources-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>license-of-javadoc</id>
-                <phase>prepare-package</phase>
-                <goals>
-                  <goal>copy-resources</goal>
+                  <goal>flatten</goal>
                 </goals>
                 <configuration>
-                  <outputDirectory>${project.build.directory}/reports/apidocs/META-INF</outputDirectory>
-                  <resources>
-                    <resource>
-                      <directory>${maven.multiModuleProjectDirectory}</directory>
-                      <includes>
-                        <include>LICENSE</include>
-                      </includes>
-                    </resource>
-                  </resources>
+                  <flattenMode>resolveCiFriendliesOnly</flattenMode>
+                  <updatePomFile>true</updatePomFile>
+                  <outputDirectory>${project.build.directory}</outputDirectory>
+                  <pomElements>
+                    <url>resolve</url>
+                    <scm>resolve</scm>
+                  </pomElements>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <!-- After "verify", which only tries the build, and before anything is published. -->
+              <execution>
+                <id>addresses</id>
+                <phase>install</phase>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireProperty>
+                      <property>release.url</property>
+                      <regex>https://.+</regex>
+                      <message>Name the project's web page: -Drelease.url=https://…</message>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>release.scm</property>
+                      <regex>scm:.+</regex>
+                      <message>Name the project's repository: -Drelease.scm=scm:git:https://…</message>
+                    </requireProperty>
+                  </rules>
                 </configuration>
               </execution>
             </executions>

@@ -12,7 +12,7 @@
 
   <name>Sinkron BOM</name>
   <description>The versions of Sinkron's modules that belong together.</description>
-  <url>https://sinkron.io</url>
+  <url>${release.url}</url>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -22,13 +22,18 @@
   <developers>
     <developer>
       <name>The Sinkron maintainers</name>
-      <url>https://sinkron.io</url>
     </developer>
   </developers>
   <scm>
-    <connection>scm:git:https://sinkron.io/sinkron.git</connection>
-    <url>https://sinkron.io/sinkron</url>
+    <connection>${release.scm}</connection>
+    <url>${release.url}</url>
   </scm>
+
+  <properties>
+    <!-- The project's web page and its repository (scm:git:…). The command that publishes a release names them. -->
+    <release.url/>
+    <release.scm/>
+  </properties>
 
   <dependencyManagement>
     <dependencies>
@@ -94,6 +99,30 @@
       <id>release</id>
       <build>
         <plugins>
+          <!-- A published pom must have the addresses themselves, as its readers lack the properties. -->
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>flatten-maven-plugin</artifactId>
+            <version>1.7.3</version>
+            <executions>
+              <execution>
+                <id>addresses</id>
+                <phase>process-resources</phase>
+                <goals>
+                  <goal>flatten</goal>
+                </goals>
+                <configuration>
+                  <flattenMode>resolveCiFriendliesOnly</flattenMode>
+                  <updatePomFile>true</updatePomFile>
+                  <outputDirectory>${project.build.directory}</outputDirectory>
+                  <pomElements>
+                    <url>resolve</url>
+                    <scm>resolve</scm>
+                  </pomElements>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-gpg-plugin</artifactId>

@@ -23,7 +23,7 @@ import java.util.ArrayDeque;
  *
  * <p>The head has the values that exist once. Remembered answers never change, so the image keeps references to the
  * present ones and writes them first. Everything else is in lists that write an element before it changes
- * ({@link io.sinkron.machine.image}). Not thread-safe.
+ * ({@code io.sinkron.machine.image}). Not thread-safe.
  */
 public final class StateImage implements ImageSink {
     /** The format at the first feature level. Each further level has the next one. */

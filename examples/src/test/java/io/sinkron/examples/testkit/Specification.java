@@ -21,7 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** The OpenAPI document, as something to check requests and answers with. Thread-safe. */
 public final class Specification {
-    private static final String URI = "https://sinkron.io/api_spec.yaml";
+    private static final String URI = "https://specification.invalid/api_spec.yaml";
     private static final List<String> METHODS = List.of("get", "put", "post", "delete");
 
     private final JsonNode document;
