@@ -62,7 +62,7 @@
             <configuration>
               <includes>
                 <include>io/sinkron/spi/contract/**</include>
-                <!-- For our own modules' tests: what no user would set, ports, certificates, seeds, and damaged input. -->
+                <!-- For our own modules' tests: what no user would set, ports, certificates, seeds, damaged input, and the gates. -->
                 <include>io/sinkron/Effort.class</include>
                 <include>io/sinkron/PropertySeeds.class</include>
                 <include>io/sinkron/FreePorts.class</include>
@@ -72,6 +72,7 @@
                 <include>io/sinkron/formats/Fuzzer*.class</include>
                 <include>io/sinkron/formats/JazzerTarget.class</include>
                 <include>io/sinkron/formats/Samples*.class</include>
+                <include>io/sinkron/release/**</include>
                 <include>META-INF/**</include>
               </includes>
               <excludes>

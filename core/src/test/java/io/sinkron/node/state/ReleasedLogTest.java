@@ -12,17 +12,19 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Replays a data directory of release 0.1.0 and finds the waiters, which no running cluster shows for long. */
+/** Replays a data directory of each release and finds the waiters, which no running cluster shows for long. */
 class ReleasedLogTest {
     @TempDir
     private Path directory;
 
-    @Test
-    void waitersAreInTheSnapshotAndInTheLogAfterIt() throws Exception {
-        try (ZipFile zip = new ZipFile("src/test/resources/formats/release-0.1.0/directories.zip")) {
+    @ParameterizedTest
+    @ValueSource(strings = {"0.1.0", "0.2.0"})
+    void waitersAreInTheSnapshotAndInTheLogAfterIt(String release) throws Exception {
+        try (ZipFile zip = new ZipFile("src/test/resources/formats/release-" + release + "/directories.zip")) {
             for (ZipEntry file : zip.stream()
                     .filter(entry -> entry.getName().startsWith("n2/"))
                     .toList()) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Specification;
+import io.sinkron.release.Baselines;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,17 +28,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvFileSource;
 
 /**
- * The server keeps the routes, fields, options, variables, exit statuses and metrics of the last release. The test
- * writes the present list to {@code target/server.txt}, which becomes the frozen one at a release.
+ * The server keeps the routes, fields, options, variables, exit statuses and metrics of every release.
  */
 class ReleasedServerTest {
-    private static final Path FROZEN = Path.of("src/test/resources/release/server.txt");
+    private static final String LISTING = "server.txt";
 
     private static final String SEGMENT = "wal-0000000001.log";
 
     private static LocalNodes nodes;
     private static SortedSet<String> present;
-    private static List<String> released;
 
     @TempDir
     private Path directory;
@@ -56,8 +55,6 @@ class ReleasedServerTest {
         surface.addCommands(Cli.commands(new Streams(System.out, System.err, InputStream.nullInputStream())));
         surface.addMetrics(node.call("GET", "/metrics").is(200).response().body());
         present = surface.lines();
-        Files.write(Path.of("target/server.txt"), present);
-        released = Files.readAllLines(FROZEN);
     }
 
     @AfterAll
@@ -66,20 +63,22 @@ class ReleasedServerTest {
     }
 
     @Test
-    void nothingIsRemovedOrRenamed() {
-        assertEquals(
-                List.of(),
-                released.stream()
+    void nothingIsRemovedOrRenamed() throws IOException {
+        Baselines.assertKept(
+                LISTING,
+                present,
+                released -> released.stream()
                         .filter(line -> !line.startsWith(ServerSurface.NEEDS) && !present.contains(line))
                         .toList());
     }
 
     /** The list has the routes of the specification, so this asks the server itself. */
     @Test
-    void everyReleasedRouteIsServed() {
-        assertEquals(
-                List.of(),
-                released.stream()
+    void everyReleasedRouteIsServed() throws IOException {
+        Baselines.assertKept(
+                LISTING,
+                present,
+                released -> released.stream()
                         .filter(line -> line.matches("route \\S+ \\S+"))
                         .map(line -> line.substring("route ".length()))
                         .filter(route -> !nodes.api().routes().contains(route))
@@ -87,10 +86,11 @@ class ReleasedServerTest {
     }
 
     @Test
-    void nothingThatWasReleasedNeedsMore() {
-        assertEquals(
-                List.of(),
-                present.stream()
+    void nothingThatWasReleasedNeedsMore() throws IOException {
+        Baselines.assertKept(
+                LISTING,
+                present,
+                released -> present.stream()
                         .filter(line -> line.startsWith(ServerSurface.NEEDS) && !released.contains(line))
                         .filter(line ->
                                 released.contains(line.substring(ServerSurface.NEEDS.length(), line.indexOf(" | "))))

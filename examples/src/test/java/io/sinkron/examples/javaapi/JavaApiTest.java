@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.release.Baselines;
+import io.sinkron.release.JavaApi;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -18,13 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Fails if a program written against the last release would fail to link or to compile. Enums, sealed types and records
+ * Fails if a program written against a release would fail to link or to compile. Enums, sealed types and records
  * may grow.
  */
 class JavaApiTest {
-    /** A release replaces this file with its {@code target/java-api.txt}. Nothing else changes it. */
-    private static final Path RELEASED = Path.of("src/test/resources/released-java-api.txt");
-
     /** A type {@code A} in two releases, and a part of the complaint; empty if the change is allowed. */
     private record Change(String before, String after, String complaint) {}
 
@@ -47,6 +46,10 @@ class JavaApiTest {
             new Change("interface A {}", "interface A extends Runnable {}", "subclasses"),
             new Change("interface A {}", "sealed interface A { record B() implements A {} }", "can be extended"),
             new Change("interface A { void m(); }", "interface A { default void m() {} }", "lambda"),
+            new Change("@interface A {}", "@interface A { int b(); }", "subclasses"),
+            new Change("@interface A { int b() default 1; }", "@interface A { int b() default 2; }", "default of b"),
+            new Change("@interface A {}", "@java.lang.annotation.Target({}) @interface A {}", "stands on METHOD"),
+            new Change("@interface A {}", "@interface A { int b() default 1; }", ""),
             new Change("enum A { B, C }", "enum A { B }", " C\""),
             new Change("record A(int b) {}", "record A(int b, int c) {}", "new(int)"),
             new Change(
@@ -76,14 +79,8 @@ class JavaApiTest {
     private Path directory;
 
     @Test
-    void programsOfTheLastReleaseStillLinkAndCompile() throws Exception {
-        JavaApi present = JavaApi.of(Path.of(".."));
-        Files.writeString(Path.of("target/java-api.txt"), String.join("\n", present.listing()) + "\n");
-        List<String> breaks = present.breaks(Files.readAllLines(RELEASED));
-        assertTrue(
-                breaks.isEmpty(),
-                () -> "The released API may only grow. Keep and deprecate what it has, and give new methods of an"
-                        + " interface a default:\n" + String.join("\n", breaks));
+    void programsOfEveryReleaseStillLinkAndCompile() throws Exception {
+        Baselines.assertKept(JavaApi.of(Path.of("..")));
     }
 
     @Test

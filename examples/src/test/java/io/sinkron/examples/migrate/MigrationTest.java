@@ -17,6 +17,7 @@ import io.sinkron.common.FeatureLevel;
 import io.sinkron.examples.migrate.OldData.Outcome;
 import io.sinkron.examples.testkit.LocalRedis;
 import io.sinkron.examples.testkit.Program;
+import io.sinkron.examples.testkit.Release;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -225,7 +226,7 @@ class MigrationTest {
     @Test
     void theJarOfAnotherFormatIsRefused() throws IOException {
         List<String> arguments = arguments(List.of("n1=" + OldData.directory(old)));
-        arguments.set(1, "--old-jar=" + Program.release().get(1));
+        arguments.set(1, "--old-jar=" + Release.V0_1_0.jar());
         run(arguments).is(1, "it has log format 3");
     }
 

@@ -4,9 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.LocalRedis;
 import io.sinkron.examples.testkit.Program;
+import io.sinkron.examples.testkit.Release;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,9 +20,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Three servers of the last release get the present code one by one under load, return to the release, and get the
+ * Three servers of a release get the present code one by one under load, return to the release, and get the
  * present code for good.
  */
 @Tag("slow")
@@ -35,19 +39,26 @@ class RollingUpgradeTest {
 
     @Test
     void nothingIsLostInTheClustersOwnStores() throws Exception {
-        rollOutTwice(List.of());
+        rollOutTwice(Release.LATEST, List.of());
     }
 
     @Test
     @Tag("long")
-    void nothingIsLostInRedis() throws Exception {
+    void nothingIsLostFromTheFirstRelease() throws Exception {
+        rollOutTwice(Release.V0_1_0, List.of());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("long")
+    void nothingIsLostInRedis(Release release) throws Exception {
         try (LocalRedis redis = LocalRedis.start()) {
-            rollOutTwice(List.of("--redis", redis.uri()));
+            rollOutTwice(release, List.of("--redis", redis.uri()));
         }
     }
 
-    private void rollOutTwice(List<String> options) throws Exception {
-        try (ServerProcesses started = new ServerProcesses(directory, Program.release(), options)) {
+    private void rollOutTwice(Release release, List<String> options) throws Exception {
+        try (ServerProcesses started = new ServerProcesses(directory, release.code(), options)) {
             servers = started;
             List<ApiCaller> nodes = IntStream.range(0, ServerProcesses.COUNT)
                     .mapToObj(servers::node)
@@ -68,14 +79,16 @@ class RollingUpgradeTest {
                         .call("POST", "/cluster/upgrade")
                         .is(400, "bad-request")
                         .text("detail");
-                assertTrue(refusal.contains("member n2 knows feature levels up to 1"), refusal);
+                assertTrue(refusal.contains("member n2 knows feature levels up to " + release.level()), refusal);
                 replace(1, Program.PRESENT);
                 replace(2, Program.PRESENT);
                 if (options.isEmpty()) {
                     causeSnapshots();
                 }
-                assertEquals(1, nodes.get(2).call("GET", "/cluster").is(200).integer("feature_level"));
-                for (List<String> code : List.of(Program.release(), Program.PRESENT)) {
+                assertEquals(
+                        release.level(),
+                        nodes.get(2).call("GET", "/cluster").is(200).integer("feature_level"));
+                for (List<String> code : List.of(release.code(), Program.PRESENT)) {
                     for (int i = 0; i < ServerProcesses.COUNT; i++) {
                         replace(i, code);
                     }
@@ -83,7 +96,7 @@ class RollingUpgradeTest {
                 try (Program upgrade = Program.start(
                         "cluster", "upgrade", "--url", nodes.get(1).url())) {
                     assertEquals(0, upgrade.await(PATIENCE), upgrade.err()::toString);
-                    assertEquals(List.of("level=2"), upgrade.out());
+                    assertEquals(List.of("level=" + FeatureLevel.HIGHEST), upgrade.out());
                 }
                 load.awaitProgress();
             } finally {
@@ -100,7 +113,7 @@ class RollingUpgradeTest {
                             .body()
                             .at("/holders/0/token")
                             .asLong());
-            assertTheReleaseCannotReturn();
+            assertTheReleaseCannotReturn(release);
         }
     }
 
@@ -150,10 +163,10 @@ class RollingUpgradeTest {
         return missing;
     }
 
-    private void assertTheReleaseCannotReturn() throws Exception {
+    private void assertTheReleaseCannotReturn(Release release) throws Exception {
         servers.stop(2);
-        try (Program old = servers.start(2, Program.release())) {
-            old.awaitLine(line -> line.contains("level 2"), PATIENCE);
+        try (Program old = servers.start(2, release.code())) {
+            old.awaitLine(line -> line.contains("level " + FeatureLevel.HIGHEST), PATIENCE);
         }
         servers.node(0)
                 .call("POST", "/queues/load/enqueue?timeout_ms=25000", "{'messages':[{'body':'m'}]}")

@@ -1,19 +1,15 @@
 package io.sinkron.examples.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.sinkron.Codec;
 import io.sinkron.NodeTuning;
 import io.sinkron.Sinkron;
-import io.sinkron.SinkronException;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.examples.api.Api;
 import io.sinkron.examples.cli.Cli;
 import io.sinkron.examples.http.HttpLimits;
 import io.sinkron.examples.http.HttpServer;
 import io.sinkron.node.NodeLimits;
-import io.sinkron.queue.Message;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -40,7 +36,6 @@ final class ArchiveWriter {
         Path archives = Path.of(arguments[0]);
         try (StoredCluster own = filled(List.of("n1", "n2", "n3"), Optional.empty())) {
             backUp(own, archives.resolve("backup.zip"));
-            stopByAnUnreadableEntry(own);
             own.halt();
             own.pack(archives.resolve("directories.zip"));
         }
@@ -90,25 +85,5 @@ final class ArchiveWriter {
         StoredCluster backup = new StoredCluster(folder);
         backup.facts.putAll(cluster.facts);
         backup.pack(archive);
-    }
-
-    /** A leader of release 0.1.0 commits a header name that is cut inside a character, and no node can read it. */
-    private static void stopByAnUnreadableEntry(StoredCluster cluster) throws InterruptedException {
-        Thread.sleep(2_000);
-        Sinkron leader = cluster.nodes.stream()
-                .filter(node -> node.cluster()
-                        .leader()
-                        .equals(Optional.of(node.cluster().self().value())))
-                .findFirst()
-                .orElseThrow();
-        String name = "unreadable";
-        while (!leader.cluster().ring().owner(name).equals(leader.cluster().self())) {
-            name += "+";
-        }
-        cluster.facts.setProperty("unreadable", name);
-        var queue = leader.queue(name, Codec.utf8());
-        assertThrows(
-                SinkronException.class,
-                () -> queue.send(Message.of("m").header("tag-\uD83D", "1").header("tag-red", "2")));
     }
 }

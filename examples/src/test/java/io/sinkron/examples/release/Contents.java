@@ -12,6 +12,7 @@ import io.sinkron.Sinkron;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.ClusterSemaphore;
 import io.sinkron.lock.LockHandle;
@@ -37,7 +38,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * One of everything that a cluster can store. A release writes it, and the present code finds it. The writing methods
- * use only the API of release 0.1.0, and note what the cluster chose (tokens, receipts, versions) as facts.
+ * note what the cluster chose (tokens, receipts, versions) as facts. All methods use only the API of the latest release.
  */
 final class Contents {
     private static final Duration HOUR = Duration.ofHours(1);
@@ -48,6 +49,7 @@ final class Contents {
             .maxDeliveries(5)
             .maxLength(1_000)
             .retention(Duration.ofDays(20));
+    private static final QueueSettings WINDOW = SETTINGS.deduplicationWindow(Duration.ofDays(3));
 
     private final Sinkron node;
     private final String prefix;
@@ -64,6 +66,9 @@ final class Contents {
         writeLocks();
         writeQueues();
         writeCaches();
+        if (node.cluster().status().level() >= FeatureLevel.V2) {
+            writeSecondLevel();
+        }
     }
 
     /** Finds everything, and uses it up. */
@@ -71,6 +76,9 @@ final class Contents {
         checkLocks();
         checkQueues();
         checkCaches();
+        if (fact("tick") != null) {
+            checkSecondLevel();
+        }
     }
 
     private void writeLocks() throws Exception {
@@ -234,6 +242,21 @@ final class Contents {
             assertTrue(stock.put(gone, 0L) > number(gone), gone);
         }
         assertEquals("loaded", pages().get("/index", key -> "loaded again"));
+    }
+
+    private void writeSecondLevel() {
+        note("tick", 7);
+        assertTrue(node.locks().runOnce(prefix + "job", number("tick"), lock -> {}));
+        queue("window").configure(WINDOW);
+        note("in window", queue("window").send(Message.of("first").deduplicationId("d")));
+        take(queue("window"), "first");
+    }
+
+    private void checkSecondLevel() {
+        assertFalse(node.locks().runOnce(prefix + "job", number("tick"), lock -> {}));
+        assertTrue(node.locks().runOnce(prefix + "job", number("tick") + 1, lock -> {}));
+        assertEquals(WINDOW, queue("window").stats().settings());
+        assertEquals(fact("in window"), queue("window").send(Message.of("again").deduplicationId("d")));
     }
 
     private CoherentCache<String, Long> stock() {

@@ -12,6 +12,7 @@ import io.sinkron.common.FeatureLevel;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Program;
+import io.sinkron.examples.testkit.Release;
 import io.sinkron.examples.testkit.Specification;
 import io.sinkron.transport.netty.NettyTransport;
 import java.io.IOException;
@@ -22,10 +23,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** A server of the last release founds a cluster with two embedded nodes of the present code, which use every service. */
+/** A server of a release founds a cluster with two embedded nodes of the present code, which use every service. */
 @Tag("slow")
 class MixedClusterTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -33,8 +35,9 @@ class MixedClusterTest {
     @TempDir
     private Path folder;
 
-    @Test
-    void bothReleasesReachTheSameState() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void bothReleasesReachTheSameState(Release release) throws Exception {
         List<Integer> ports = LocalNodes.freePorts(4);
         String members = String.format(
                 Locale.ROOT,
@@ -45,7 +48,7 @@ class MixedClusterTest {
         String http = "127.0.0.1:" + ports.get(3);
         try (Program old = Program.start(
                         List.of(),
-                        Program.release(),
+                        release.code(),
                         Map.of(),
                         "server",
                         "--id",
@@ -71,7 +74,7 @@ class MixedClusterTest {
                 new Contents(second, leader, facts).check();
                 assertSameState(second, released);
             }
-            assertEquals(FeatureLevel.V1, first.cluster().status().level());
+            assertEquals(release.level(), first.cluster().status().level());
 
             old.kill();
             Contents.await(() -> first.cluster().isReady()

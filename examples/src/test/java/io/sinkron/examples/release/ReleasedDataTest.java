@@ -8,17 +8,20 @@ import io.sinkron.cluster.Setting;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.examples.cli.Cli;
 import io.sinkron.examples.testkit.LocalRedis;
+import io.sinkron.examples.testkit.Release;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Opens what release 0.1.0 stored, and finds everything: half of it at that release's feature level, and half after
+ * Opens what each release stored, and finds everything: half of it at that release's feature level, and half after
  * the level was raised. The tests differ in which half comes first. Waits end with the process that made them, so
  * {@code ReleasedLogTest} of the core looks for those.
  */
@@ -26,44 +29,53 @@ class ReleasedDataTest {
     @TempDir
     private Path folder;
 
-    @Test
-    void theDirectoriesOfThreeNodes() throws Exception {
-        try (StoredCluster cluster = StoredCluster.unpack("directories.zip", folder)) {
+    @ParameterizedTest
+    @EnumSource
+    void theDirectoriesOfThreeNodes(Release release) throws Exception {
+        try (StoredCluster cluster = StoredCluster.unpack(release, "directories.zip", folder)) {
             cluster.start(List.of("n1", "n2", "n3"), Optional.empty(), UnaryOperator.identity());
-            check(cluster, "snapshot", "log");
-            var unreadable = cluster.nodes.get(1).queue(cluster.facts.getProperty("unreadable"), Codec.utf8());
-            assertEquals(
-                    Map.of("tag-?", "1", "tag-red", "2"),
-                    unreadable.receive(1, Duration.ofSeconds(30)).get(0).headers());
+            check(release, cluster, "snapshot", "log");
+            if (release == Release.V0_1_0) {
+                // Its leader committed a header name that is cut inside a character, which stopped all its nodes.
+                var unreadable = cluster.nodes.get(1).queue(cluster.facts.getProperty("unreadable"), Codec.utf8());
+                assertEquals(
+                        Map.of("tag-?", "1", "tag-red", "2"),
+                        unreadable.receive(1, Duration.ofSeconds(30)).get(0).headers());
+            }
         }
     }
 
-    @Test
-    void aBackup() throws Exception {
-        try (StoredCluster cluster = StoredCluster.unpack("backup.zip", folder)) {
+    @Tag("slow")
+    @ParameterizedTest
+    @EnumSource
+    void aBackup(Release release) throws Exception {
+        try (StoredCluster cluster = StoredCluster.unpack(release, "backup.zip", folder)) {
             String[] restore = {"cluster", "restore", folder.resolve("backup").toString()};
             assertEquals(0, Cli.run(restore, Map.of(), System.out, System.err));
             cluster.start(List.of("backup"), Optional.empty(), UnaryOperator.identity());
-            check(cluster, "log", "snapshot");
+            check(release, cluster, "log", "snapshot");
         }
     }
 
-    @Test
-    void theKeysInRedis() throws Exception {
+    @Tag("slow")
+    @ParameterizedTest
+    @EnumSource
+    void theKeysInRedis(Release release) throws Exception {
         try (LocalRedis redis = LocalRedis.start();
-                StoredCluster cluster = StoredCluster.unpack("redis.zip", folder)) {
+                StoredCluster cluster = StoredCluster.unpack(release, "redis.zip", folder)) {
             cluster.restoreKeys(redis.uri());
             cluster.start(List.of("n1"), Optional.of(redis.uri()), UnaryOperator.identity());
-            check(cluster, "snapshot", "log");
+            check(release, cluster, "snapshot", "log");
         }
     }
 
-    private static void check(StoredCluster cluster, String atOldLevel, String atNewLevel) throws Exception {
+    private static void check(Release release, StoredCluster cluster, String atOldLevel, String atNewLevel)
+            throws Exception {
         Sinkron node = cluster.nodes.get(cluster.nodes.size() - 1);
         Contents.await(() -> node.cluster().members().stream().allMatch(member -> member.live()));
         assertEquals(12_345, node.cluster().settings().get(Setting.MAX_HOLDS));
         new Contents(node, atOldLevel, cluster.facts).check();
-        assertEquals(FeatureLevel.V1, node.cluster().status().level());
+        assertEquals(release.level(), node.cluster().status().level());
         assertEquals(FeatureLevel.HIGHEST, node.cluster().upgrade());
         new Contents(node, atNewLevel, cluster.facts).check();
     }

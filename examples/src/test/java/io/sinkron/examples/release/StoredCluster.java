@@ -5,8 +5,10 @@ import io.lettuce.core.api.sync.RedisCommands;
 import io.lettuce.core.codec.ByteArrayCodec;
 import io.sinkron.Sinkron;
 import io.sinkron.examples.testkit.LocalNodes;
+import io.sinkron.examples.testkit.Release;
 import io.sinkron.redis.RedisOptions;
 import io.sinkron.redis.RedisStores;
+import io.sinkron.release.Archives;
 import io.sinkron.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,15 +24,9 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
-import java.util.zip.ZipOutputStream;
 
 /** A folder with the data directories of a cluster, the keys of its Redis, and facts about both; and its running nodes. */
 final class StoredCluster implements AutoCloseable {
-    static final Path ARCHIVES = Path.of("../core/src/test/resources/formats/release-0.1.0");
-
     private static final String FACTS = "facts.properties";
     private static final String KEYS = "redis.txt";
     private static final HexFormat HEX = HexFormat.of();
@@ -44,15 +40,9 @@ final class StoredCluster implements AutoCloseable {
         this.folder = folder;
     }
 
-    /** Unpacks an archive of {@link #ARCHIVES} into a folder. */
-    static StoredCluster unpack(String archive, Path folder) throws IOException {
-        try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(ARCHIVES.resolve(archive)))) {
-            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                Path file = folder.resolve(entry.getName());
-                Files.createDirectories(file.getParent());
-                Files.copy(zip, file);
-            }
-        }
+    /** Unpacks an archive of a release into a folder. */
+    static StoredCluster unpack(Release release, String archive, Path folder) throws IOException {
+        Archives.unpack(release.archives().resolve(archive), folder);
         StoredCluster cluster = new StoredCluster(folder);
         try (InputStream in = Files.newInputStream(folder.resolve(FACTS))) {
             cluster.facts.load(in);
@@ -65,13 +55,7 @@ final class StoredCluster implements AutoCloseable {
         try (OutputStream out = Files.newOutputStream(folder.resolve(FACTS))) {
             facts.store(out, null);
         }
-        try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(archive));
-                Stream<Path> files = Files.walk(folder)) {
-            for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
-                zip.putNextEntry(new ZipEntry(folder.relativize(file).toString().replace('\\', '/')));
-                Files.copy(file, zip);
-            }
-        }
+        Archives.pack(folder, archive);
     }
 
     /** Starts a node over TCP for each name, on the directory of that name, and waits until all serve. */

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
-import org.junit.jupiter.api.Assumptions;
 
 /** The program as a process of its own, on the class path of the tests. */
 public final class Program implements AutoCloseable {
@@ -51,15 +50,7 @@ public final class Program implements AutoCloseable {
         return start(by, PRESENT, environment, arguments);
     }
 
-    /** Returns the arguments of {@code java} that start the last release, or skips the test if its jar isn't named. */
-    public static List<String> release() {
-        String jar = System.getProperty("sinkron.jar.release");
-        Assumptions.assumeTrue(
-                jar != null, "needs -Dsinkron.jar.release: the path that `.ci/server-jar e3ce8aa0` prints");
-        return List.of("-jar", jar);
-    }
-
-    /** Starts it by another command, with the code of {@link #PRESENT} or of {@link #release}. */
+    /** Starts it by another command, with the code of {@link #PRESENT} or of a {@link Release}. */
     public static Program start(
             List<String> by, List<String> code, Map<String, String> environment, String... arguments)
             throws IOException {

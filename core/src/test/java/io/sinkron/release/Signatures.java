@@ -1,5 +1,8 @@
-package io.sinkron.examples.javaapi;
+package io.sinkron.release;
 
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.Target;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
@@ -39,6 +42,9 @@ final class Signatures {
         }
         if (lambdaMethod(type).isPresent()) {
             lines.add("can be a lambda");
+        }
+        if (type.isAnnotation()) {
+            addUse(type, lines);
         }
         for (Class<?> owner = type; owner != null && !isOfJdk(owner); owner = owner.getSuperclass()) {
             Stream.concat(Arrays.stream(owner.getFields()), Arrays.stream(owner.getDeclaredFields()))
@@ -105,6 +111,22 @@ final class Signatures {
     private static String line(Field field) {
         return modifiers(field.getModifiers(), Modifier.STATIC | Modifier.FINAL) + name(field.getGenericType()) + " "
                 + field.getName();
+    }
+
+    /** Adds where an annotation may stand, how long it is kept, and what its elements are if a program omits them. */
+    private static void addUse(Class<?> type, SortedSet<String> lines) {
+        Target target = type.getAnnotation(Target.class);
+        for (ElementType place : target == null ? ElementType.values() : target.value()) {
+            lines.add("stands on " + place);
+        }
+        Optional.ofNullable(type.getAnnotation(Retention.class))
+                .ifPresent(kept -> lines.add("is kept in " + kept.value()));
+        for (Method element : type.getDeclaredMethods()) {
+            if (element.getDefaultValue() != null) {
+                lines.add("default of " + element.getName() + " is "
+                        + Arrays.deepToString(new Object[] {element.getDefaultValue()}));
+            }
+        }
     }
 
     private static boolean isExtensible(Class<?> type) {

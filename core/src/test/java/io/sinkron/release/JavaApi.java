@@ -1,4 +1,4 @@
-package io.sinkron.examples.javaapi;
+package io.sinkron.release;
 
 import java.io.IOException;
 import java.lang.reflect.Executable;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A listing names each module and type on a line of its own, followed by its {@link Signatures}, indented.
  */
-final class JavaApi {
+public final class JavaApi {
     private static final Pattern MODULE = Pattern.compile("(?m)^module ([\\w.]+)");
     /** What a module gives to every reader; an export with "to" doesn't match. */
     private static final Pattern DIRECTIVE = Pattern.compile("(exports|requires (?:static )?transitive) ([\\w.]+);");
@@ -39,7 +39,7 @@ final class JavaApi {
     private final List<Class<?>> types = new ArrayList<>();
 
     /** Returns the exported packages of all modules of a source tree, and the contract tests of core's test jar. The classes come from the class path. */
-    static JavaApi of(Path project) throws IOException, ClassNotFoundException {
+    public static JavaApi of(Path project) throws IOException, ClassNotFoundException {
         JavaApi api = new JavaApi();
         for (Path module : list(project)) {
             Path sources = module.resolve("src/main/java");
@@ -48,6 +48,13 @@ final class JavaApi {
             }
         }
         api.addPackage(project.resolve("core/src/test/java"), "io.sinkron.spi.contract");
+        return api;
+    }
+
+    /** Returns the public types of one package of the module under test, which has no module descriptor. */
+    public static JavaApi ofPackage(String name) throws IOException, ClassNotFoundException {
+        JavaApi api = new JavaApi();
+        api.addPackage(Path.of("src/main/java"), name);
         return api;
     }
 
@@ -73,7 +80,7 @@ final class JavaApi {
     }
 
     /** Adds a type with its nested types, as far as other packages see them. */
-    void add(Class<?> type) {
+    public void add(Class<?> type) {
         if (Signatures.isVisible(type)) {
             types.add(type);
             facts.put(type.getName(), Signatures.of(type));
@@ -81,7 +88,8 @@ final class JavaApi {
         }
     }
 
-    List<String> listing() {
+    /** Returns the listing of the present code. */
+    public List<String> listing() {
         List<String> lines = new ArrayList<>();
         facts.forEach((name, own) -> {
             lines.add(name);
@@ -91,7 +99,7 @@ final class JavaApi {
     }
 
     /** Returns the members that show a type which neither is part of this API nor comes with the JDK or JUnit. */
-    Stream<String> leaks() {
+    public Stream<String> leaks() {
         return types.stream()
                 .flatMap(type -> facts.get(type.getName()).stream()
                         .filter(fact -> QUALIFIED
@@ -107,7 +115,7 @@ final class JavaApi {
     }
 
     /** Returns every reason why a program written against this listing could fail to link or to compile. */
-    List<String> breaks(List<String> listing) {
+    public List<String> breaks(List<String> listing) {
         Map<String, Set<String>> released = parse(listing);
         List<String> breaks = new ArrayList<>();
         released.forEach((name, before) -> {

@@ -1,0 +1,49 @@
+package io.sinkron.micrometer;
+
+import static java.util.stream.Collectors.joining;
+
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.sinkron.Codec;
+import io.sinkron.Sinkron;
+import io.sinkron.release.Baselines;
+import io.sinkron.release.JavaApi;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The binder keeps the types of every release, and the names, kinds, units and tags of its meters. */
+@Timeout(60)
+class ReleasedBinderTest {
+    @Test
+    void programsStillLinkAndCompile() throws Exception {
+        Baselines.assertKept(JavaApi.ofPackage("io.sinkron.micrometer"));
+    }
+
+    @Test
+    void metersStay() throws Exception {
+        MeterRegistry registry = new SimpleMeterRegistry();
+        try (Sinkron node = Sinkron.inMemory();
+                SinkronMetrics meters = new SinkronMetrics(node, Duration.ZERO)) {
+            node.queue("mails", Codec.utf8()).send("hello");
+            node.cache("stock", Codec.utf8(), Codec.longs()).put("apples", 1L);
+            meters.bindTo(registry);
+            meters.refresh().join();
+            Baselines.assertKept(
+                    "meters.txt",
+                    registry.getMeters().stream()
+                            .map(ReleasedBinderTest::line)
+                            .sorted()
+                            .toList());
+        }
+    }
+
+    private static String line(Meter meter) {
+        Meter.Id id = meter.getId();
+        return id.getName() + " " + id.getType() + (id.getBaseUnit() == null ? "" : " in " + id.getBaseUnit())
+                + id.getTags().stream()
+                        .map(tag -> " " + tag.getKey() + "=" + tag.getValue())
+                        .collect(joining());
+    }
+}

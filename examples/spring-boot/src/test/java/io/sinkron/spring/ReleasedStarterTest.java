@@ -1,0 +1,81 @@
+package io.sinkron.spring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.sinkron.release.Archives;
+import io.sinkron.release.Baselines;
+import io.sinkron.release.JavaApi;
+import java.lang.reflect.RecordComponent;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.ResolvableType;
+import org.springframework.util.ClassUtils;
+
+/** The starter keeps the types, annotations and properties of every release, and reads what their caches stored. */
+@Timeout(120)
+class ReleasedStarterTest {
+    @TempDir
+    private Path folder;
+
+    @Test
+    void programsStillLinkAndCompile() throws Exception {
+        Baselines.assertKept(JavaApi.ofPackage("io.sinkron.spring"));
+    }
+
+    @Test
+    void propertiesStay() throws Exception {
+        SortedSet<String> lines = new TreeSet<>();
+        String prefix = SinkronProperties.class
+                .getAnnotation(ConfigurationProperties.class)
+                .prefix();
+        addProperty(prefix, ResolvableType.forClass(SinkronProperties.class), lines);
+        Baselines.assertKept("properties.txt", lines);
+    }
+
+    /** Follows the records as Spring binds them. Its metadata would lack the properties of named caches and queues. */
+    private static void addProperty(String name, ResolvableType type, SortedSet<String> lines) {
+        Class<?> raw = type.toClass();
+        if (raw.isRecord()) {
+            for (RecordComponent part : raw.getRecordComponents()) {
+                addProperty(
+                        name + "." + DataObjectPropertyName.toDashedForm(part.getName()),
+                        ResolvableType.forType(part.getGenericType()),
+                        lines);
+            }
+        } else if (raw == Map.class) {
+            addProperty(name + ".*", type.getGeneric(1), lines);
+        } else if (raw.isEnum()) {
+            for (Object constant : raw.getEnumConstants()) {
+                lines.add(name + " = " + constant);
+            }
+        } else {
+            lines.add(
+                    name + " is " + ClassUtils.resolvePrimitiveIfNecessary(raw).getSimpleName());
+        }
+    }
+
+    @Test
+    void storedEntriesAreHits() throws Exception {
+        for (Path archive : Baselines.files(StoredEntries.ARCHIVE)) {
+            Path directory = folder.resolve(archive.getParent().getFileName());
+            Archives.unpack(archive, directory);
+            try (ConfigurableApplicationContext app = StoredEntries.start(directory)) {
+                StoredEntries.Catalog catalog = app.getBean(StoredEntries.Catalog.class);
+                StoredEntries.readAll(catalog);
+                assertEquals(List.of(), catalog.loads(), archive::toString);
+                catalog.evict("apple");
+                StoredEntries.readAll(catalog);
+                assertEquals(List.of("product apple"), catalog.loads(), archive::toString);
+            }
+        }
+    }
+}

@@ -1,0 +1,92 @@
+package io.sinkron.examples.release;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.sinkron.Codec;
+import io.sinkron.Sinkron;
+import io.sinkron.cache.CacheEvent;
+import io.sinkron.cache.CoherentCache;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockRequest;
+import io.sinkron.lock.LockTimeoutException;
+import io.sinkron.transport.netty.NettyTransport;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Two clients use every service and every kind of message between a client and its member. The program uses only the
+ * API of the latest release, so it runs with that release's jar too. The argument is a member's address.
+ */
+final class ClientTour {
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    private ClientTour() {}
+
+    public static void main(String[] arguments) throws Exception {
+        try (Sinkron first = connect(arguments[0]);
+                Sinkron second = connect(arguments[0])) {
+            Properties facts = new Properties();
+            new Contents(first, "tour", facts).write();
+            new Contents(second, "tour", facts).check();
+            waitForALock(first, second);
+            consume(first, second);
+            shareAKey(first, second);
+            System.out.println("level " + first.cluster().status().level() + " by "
+                    + Sinkron.class
+                            .getProtectionDomain()
+                            .getCodeSource()
+                            .getLocation()
+                            .getPath());
+        }
+    }
+
+    private static Sinkron connect(String member) throws IOException {
+        Sinkron client = Sinkron.client()
+                .servers(member)
+                .transport(NettyTransport.create())
+                .start();
+        client.awaitReady(PATIENCE);
+        return client;
+    }
+
+    private static void waitForALock(Sinkron first, Sinkron second) throws Exception {
+        LockHandle held = first.locks().lock("contended", PATIENCE);
+        CompletableFuture<Void> lost = new CompletableFuture<>();
+        held.onLost(() -> lost.complete(null));
+        assertThrows(LockTimeoutException.class, () -> second.locks().lock("contended", Duration.ofMillis(50)));
+        CompletableFuture<LockHandle> next =
+                second.locks().lockAsync(LockRequest.exclusive("contended").maxWait(PATIENCE));
+        Contents.await(() ->
+                !first.locks().administration().status("contended").waiters().isEmpty());
+        second.locks().administration().forceRelease("contended");
+        lost.get(PATIENCE.toSeconds(), SECONDS);
+        next.get(PATIENCE.toSeconds(), SECONDS).close();
+    }
+
+    private static void consume(Sinkron first, Sinkron second) throws Exception {
+        String large = "x".repeat(900_000);
+        CompletableFuture<String> handled = new CompletableFuture<>();
+        first.queue("large", Codec.utf8()).subscribe(delivery -> handled.complete(delivery.value()));
+        second.queue("large", Codec.utf8()).send(large);
+        assertEquals(large, handled.get(PATIENCE.toSeconds(), SECONDS));
+        Contents.await(() -> second.queues().status("large").stats().acked() == 1);
+    }
+
+    private static void shareAKey(Sinkron first, Sinkron second) throws Exception {
+        CoherentCache<String, Long> here = first.cache("shared", Codec.utf8(), Codec.longs());
+        CoherentCache<String, Long> there = second.cache("shared", Codec.utf8(), Codec.longs());
+        CompletableFuture<CacheEvent<String>> heard = new CompletableFuture<>();
+        here.listen(heard::complete);
+        for (long count = 1; count <= 20; count++) {
+            there.merge("count", 1L, Long::sum);
+            assertEquals(Optional.of(count), here.get("count"));
+        }
+        assertInstanceOf(CacheEvent.Changed.class, heard.get(PATIENCE.toSeconds(), SECONDS));
+    }
+}

@@ -1,0 +1,49 @@
+package io.sinkron.examples.testkit;
+
+import io.sinkron.common.FeatureLevel;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Assumptions;
+
+/** The releases whose programs and data must keep working, the oldest first. */
+public enum Release {
+    V0_1_0("0.1.0", "e3ce8aa0", FeatureLevel.V1),
+    V0_2_0("0.2.0", "ab9a7f23", FeatureLevel.V2);
+
+    /** The predecessor of the present code. */
+    public static final Release LATEST = values()[values().length - 1];
+
+    private final String version;
+    private final String commit;
+    private final int level;
+
+    Release(String version, String commit, int level) {
+        this.version = version;
+        this.commit = commit;
+        this.level = level;
+    }
+
+    /** Returns the highest feature level that the release knows. */
+    public int level() {
+        return level;
+    }
+
+    /** Returns the folder with the archives of what the release stored. */
+    public Path archives() {
+        return Path.of("../core/src/test/resources/formats/release-" + version);
+    }
+
+    /** Returns the release's server jar, which has its library too, or skips the test if the jar isn't named. */
+    public String jar() {
+        String property = "sinkron.jar." + version;
+        String jar = System.getProperty(property);
+        Assumptions.assumeTrue(
+                jar != null, "needs -D" + property + ": the path that `.ci/server-jar " + commit + "` prints");
+        return jar;
+    }
+
+    /** Returns the arguments of {@code java} that start the release's server. */
+    public List<String> code() {
+        return List.of("-jar", jar());
+    }
+}
