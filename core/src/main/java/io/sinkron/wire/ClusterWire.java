@@ -65,6 +65,8 @@ public final class ClusterWire {
     private static final int RAISE_LEVEL = 7;
     private static final int PASS_EPOCH = 5;
     private static final int SETTLE_MOVE = 6;
+    private static final int AGE_SESSIONS = 13;
+    private static final int CONFIRM_SESSIONS = 14;
 
     private static final int MIN_MEMBER_BYTES = 6;
     private static final int MIN_KNOWN_BYTES = 3;
@@ -235,6 +237,11 @@ public final class ClusterWire {
             out.u8(CHANGE_SETTING).text(c.setting().label()).varint(c.value());
         } else if (command instanceof LeasesShortened c) {
             out.u8(LEASES_SHORTENED).varint(c.change());
+        } else if (command instanceof ClusterCommand.AgeSessions c) {
+            out.u8(AGE_SESSIONS).varint(c.term()).varint(c.passedMillis()).varint(c.overlapMillis());
+        } else if (command instanceof ClusterCommand.ConfirmSessions c) {
+            out.u8(CONFIRM_SESSIONS).count(c.sessions().size());
+            c.sessions().forEach(out::text);
         } else if (command instanceof RaiseLevel c) {
             out.u8(RAISE_LEVEL).varint(c.level());
         } else if (command instanceof PassEpoch c) {
@@ -256,11 +263,23 @@ public final class ClusterWire {
             case ACTIVATE_VIEW -> new ActivateView(natural(in, "epoch"));
             case CHANGE_SETTING -> readChangeSetting(in);
             case LEASES_SHORTENED -> new LeasesShortened(natural(in, "index of a change"));
+            case AGE_SESSIONS ->
+                new ClusterCommand.AgeSessions(
+                        natural(in, "term"), natural(in, "time passed"), in.varint("overlap", 0, Integer.MAX_VALUE));
+            case CONFIRM_SESSIONS -> new ClusterCommand.ConfirmSessions(readSessions(in));
             case RAISE_LEVEL -> new RaiseLevel(level(in));
             case PASS_EPOCH -> new PassEpoch(natural(in, "epoch"));
             case SETTLE_MOVE -> new SettleMove(natural(in, "epoch"), in.text());
             default -> throw in.malformed("no cluster command has the type " + type);
         };
+    }
+
+    private static List<String> readSessions(WireReader in) throws MalformedMessageException {
+        List<String> sessions = new ArrayList<>();
+        for (int count = in.count(1); count > 0; count--) {
+            sessions.add(in.text());
+        }
+        return sessions;
     }
 
     private static ChangeSetting readChangeSetting(WireReader in) throws MalformedMessageException {

@@ -42,6 +42,24 @@ public sealed interface ClusterCommand extends CommandBody {
     record LeasesShortened(long change) implements ClusterCommand {}
 
     /**
+     * Begins a leader's timing of the open sessions: each is unconfirmed until {@link ConfirmSessions} names it. From
+     * feature level 3 on. Ignored in another term, and if it is repeated.
+     *
+     * @param term the leader's term
+     * @param passedMillis at least this time has passed since the last command of this kind
+     * @param overlapMillis how long earlier leaders may still extend sessions that are confirmed
+     */
+    record AgeSessions(long term, long passedMillis, long overlapMillis) implements ClusterCommand {}
+
+    /** States that these sessions have sent a keepalive since {@link AgeSessions}. From feature level 3 on. */
+    record ConfirmSessions(List<String> sessions) implements ClusterCommand {
+        /** Takes an immutable copy. */
+        public ConfirmSessions {
+            sessions = List.copyOf(sessions);
+        }
+    }
+
+    /**
      * Raises the feature level: from here on, the formats of this level may be written. Ignored if the level is that
      * high already.
      *

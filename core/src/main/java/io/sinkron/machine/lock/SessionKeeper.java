@@ -9,8 +9,8 @@ import java.util.PriorityQueue;
 /**
  * The leader's timer for sessions. It knows when each session expires without a keepalive, and names those for which to
  * propose {@link LockCommand.ExpireSession}. Keepalives are not replicated. So a new leader, which can't know the last
- * ones, gives every session its full time to live again, and a session never ends before its TTL since its last
- * answered keepalive.
+ * ones, gives a session its full time to live again unless the log shows that it was silent. A session never ends
+ * before its TTL since its last answered keepalive.
  *
  * <p>The driver calls {@link #keepAlive} and {@link #expired} only while a majority confirms its leadership, and calls
  * {@link #leaderStopped} when it no longer leads. The term in the command makes sure that a deposed leader's expiry has

@@ -216,7 +216,8 @@ public final class Node implements Machine {
         this.duties = new LeaderDuties(
                 views,
                 new FeatureLevelKeeper(
-                        options.upgradeDelayNanos(), options.lease().proposalTimeoutNanos()));
+                        options.upgradeDelayNanos(), options.lease().proposalTimeoutNanos()),
+                options.limits().maxCommandBytes());
         this.group = new Group(options, raft, duties, outputs, random.nextLong() >>> NUMBER_SHIFT);
         this.census = new ClientCensus(self, outputs);
         LeaseHolder lease = new LeaseHolder(options.lease(), now);
@@ -499,7 +500,7 @@ public final class Node implements Machine {
         ends.due(now);
         reads.resend(now);
         proposer.resend(now);
-        duties.observe(isReadyLeader(), raft.earlierQuorumEndNanos(), state(), now);
+        duties.observe(isReadyLeader(), raft.term(), raft.earlierQuorumEndNanos(), state(), now);
         duties.due(raft.term(), state(), isSure(), clock.estimate(now), heardUntil)
                 .forEach(command -> perform(command, now));
         deadKeys.observe(isReadyLeader() && isSure(), now);
@@ -581,6 +582,7 @@ public final class Node implements Machine {
                 isMoving |= reads.answer(state(), clock.estimate(now), now);
             }
             isMoving |= observeRaft();
+            isMoving |= leaderLink.answerConfirmed(this::isSure, now);
             boolean hasLeft = group.observe(state().view(), services.status(), services.isServing(), now);
             isMoving |= clients.observe(now);
             if (hasLeft) {
@@ -674,7 +676,7 @@ public final class Node implements Machine {
     /** Takes over what Raft has decided in this turn: the leader, and whether this node acts as it. */
     private boolean observeRaft() {
         boolean wasOnDuty = duties.isOnDuty();
-        duties.observe(isReadyLeader(), raft.earlierQuorumEndNanos(), state(), now);
+        duties.observe(isReadyLeader(), raft.term(), raft.earlierQuorumEndNanos(), state(), now);
         boolean isNewLeader = !raft.leader().equals(leader);
         boolean hasWon = raft.role() == Role.LEADER && role != Role.LEADER;
         boolean isChanged = isNewLeader || raft.role() != role || raft.term() != term;

@@ -12,6 +12,7 @@ import io.sinkron.machine.cluster.ClusterMessage.LeaseRequest;
 import io.sinkron.machine.cluster.FeatureLevelKeeper;
 import io.sinkron.machine.cluster.ViewKeeper;
 import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.machine.lock.LockMessage;
 import io.sinkron.machine.lock.SessionKeeper;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.node.state.ReplicatedState;
@@ -39,6 +40,7 @@ public final class LeaderDuties {
 
     private final ViewKeeper views;
     private final SessionKeeper sessions = new SessionKeeper();
+    private final SessionConfirmations confirmations;
     private final FeatureLevelKeeper levels;
     /** When the lock table's time is checked again, because a proposed {@link LockCommand.PassTime} may get lost. */
     private long nextPassNanos;
@@ -46,7 +48,8 @@ public final class LeaderDuties {
     private long nextForgetNanos;
     private boolean isOnDuty;
 
-    public LeaderDuties(ViewKeeper views, FeatureLevelKeeper levels) {
+    public LeaderDuties(ViewKeeper views, FeatureLevelKeeper levels, int maxCommandBytes) {
+        this.confirmations = new SessionConfirmations(maxCommandBytes);
         this.views = views;
         this.levels = levels;
     }
@@ -61,8 +64,9 @@ public final class LeaderDuties {
      *
      * @param earlierQuorumEnd until when an earlier leader may grant leases and extend sessions; both count from then
      */
-    public void observe(boolean isReadyLeader, long earlierQuorumEnd, ReplicatedState state, long now) {
+    public void observe(boolean isReadyLeader, long term, long earlierQuorumEnd, ReplicatedState state, long now) {
         levels.observe(state.view().active(), now);
+        confirmations.observe(state, now);
         if (isReadyLeader == isOnDuty) {
             return;
         }
@@ -71,12 +75,13 @@ public final class LeaderDuties {
             // planted: early-01
             long alone = earlierQuorumEnd - now > 0 ? earlierQuorumEnd : now;
             views.leaderStarted(state.view().snapshot(), alone, now);
-            sessions.leaderStarted(state.locks().sessions(), alone);
+            confirmations.leaderStarted(term, state, sessions, alone, now);
             nextPassNanos = now;
             nextForgetNanos = now;
         } else {
             views.leaderStopped();
             sessions.leaderStopped();
+            confirmations.leaderStopped();
         }
     }
 
@@ -154,6 +159,16 @@ public final class LeaderDuties {
         return isOnDuty && sure ? sessions.keepAlive(session, now) : -1;
     }
 
+    /** Keeps a keepalive until the log has confirmed its session, if it must wait for that. Returns whether it did. */
+    boolean holds(NodeId from, LockMessage.KeepAlive question) {
+        return confirmations.holds(from, question);
+    }
+
+    /** Returns the keepalives that were {@linkplain #holds kept} and can be answered. */
+    List<SessionConfirmations.Held> takeConfirmed(long now) {
+        return confirmations.takeConfirmed(now);
+    }
+
     /**
      * Returns the commands that are due.
      *
@@ -183,6 +198,7 @@ public final class LeaderDuties {
             nextForgetNanos = heardUntil + PASS_PAUSE_NANOS;
             commands.add(new QueueCommand.ForgetExpired());
         }
+        confirmations.addDue(commands, heardUntil);
         for (String session : sessions.expired(heardUntil)) {
             commands.add(new LockCommand.ExpireSession(session, term));
         }
@@ -201,7 +217,7 @@ public final class LeaderDuties {
         }
         long view = views.deadline();
         long session = sessions.deadline();
-        long first = session - view < 0 ? session : view;
+        long first = confirmations.deadline(session - view < 0 ? session : view);
         long free = state.locks().nextFreeMillis();
         if (free == Long.MAX_VALUE) {
             return first;

@@ -16,8 +16,10 @@ import io.sinkron.node.Outputs;
 import io.sinkron.node.log.ClusterClock;
 import io.sinkron.node.log.Reads;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /**
  * Exchanges messages about leases, views and sessions between a node and its leader. As a member, this node requests
@@ -153,7 +155,7 @@ public final class LeaderLink {
             // planted: early-02
             if (ttlMillis == 0 && !question.session().isEmpty()) {
                 confirmEnd(from, question, now);
-            } else {
+            } else if (ttlMillis <= 0 || !duties.holds(from, question)) {
                 answer(from, question, ttlMillis);
             }
         } else if (message instanceof LockMessage.KeepAliveAnswer answer) {
@@ -163,6 +165,13 @@ public final class LeaderLink {
         } else if (!(message instanceof LockMessage.KeepAliveRefused)) { // a refused keepalive is sent again
             throw new InvariantViolation("no rule for " + message.getClass().getName());
         }
+    }
+
+    /** Answers the keepalives that have waited for the log. Returns whether there were any. */
+    public boolean answerConfirmed(BooleanSupplier isSure, long now) {
+        List<SessionConfirmations.Held> confirmed = duties.takeConfirmed(now);
+        confirmed.forEach(held -> receive(held.from(), held.question(), isSure.getAsBoolean(), now));
+        return !confirmed.isEmpty();
     }
 
     /**

@@ -5,6 +5,7 @@ import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.Role;
 import io.sinkron.common.Command.CommandBody;
+import io.sinkron.machine.cluster.ClusterCommand;
 import io.sinkron.machine.raft.Raft;
 import io.sinkron.machine.raft.RaftAnswers.Proposed;
 import io.sinkron.node.NodeOptions;
@@ -64,7 +65,10 @@ public final class RaftRoute implements Route {
             // Every member must know each command in the log: an unknown command would stop them all.
             return Optional.of(false);
         }
-        if (isLogFull()) {
+        // Keepalives wait for these two. They add a few bytes for each session and term.
+        boolean keepsSessions =
+                body instanceof ClusterCommand.AgeSessions || body instanceof ClusterCommand.ConfirmSessions;
+        if (isLogFull() && !keepsSessions) {
             return Optional.of(false);
         }
         beginLeadership(now);

@@ -68,6 +68,7 @@ public final class ReplicatedState {
     private final MemoryTable memory;
     private final AnswerTable answers;
     private final StateBudget budget;
+    private final UnconfirmedSessions unconfirmed = new UnconfirmedSessions();
     private int level;
     private long appliedIndex;
     private long stampMillis;
@@ -161,6 +162,7 @@ public final class ReplicatedState {
                 leaseChange,
                 move,
                 locks.snapshot(),
+                unconfirmed.content(),
                 view.snapshot(),
                 queues.snapshot(),
                 memory.snapshot(),
@@ -259,6 +261,10 @@ public final class ReplicatedState {
 
     public LockTable locks() {
         return locks;
+    }
+
+    public UnconfirmedSessions unconfirmed() {
+        return unconfirmed;
     }
 
     public ViewTable view() {
@@ -429,6 +435,7 @@ public final class ReplicatedState {
             if (hasSession && !hadSession && command instanceof LockCommand.OpenSession open) {
                 recorder.sink.sessionOpened(named, open.ttlMillis());
             } else if (hadSession && !hasSession) {
+                unconfirmed.remove(named);
                 recorder.sink.sessionEnded(named);
                 recorder.sink.sessionOfNodeEnded(named, opener.get());
                 if (recorder.expiredHolds > 0) {
@@ -514,6 +521,16 @@ public final class ReplicatedState {
     private void applyCluster(LogEntry entry, ClusterCommand command, Recorder recorder) {
         if (command instanceof ClusterCommand.RaiseLevel raise) {
             raiseLevel(raise.level());
+            return;
+        }
+        if (command instanceof ClusterCommand.AgeSessions aging) {
+            if (aging.term() == entry.term() && level >= FeatureLevel.V3) {
+                unconfirmed.age(aging, locks.sessions());
+            }
+            return;
+        }
+        if (command instanceof ClusterCommand.ConfirmSessions confirmed) {
+            confirmed.sessions().forEach(unconfirmed::remove);
             return;
         }
         if (command instanceof ClusterCommand.ReportBudget report) {

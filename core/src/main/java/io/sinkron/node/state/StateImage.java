@@ -36,6 +36,9 @@ public final class StateImage implements ImageSink {
     /** The answers of a client, from feature level 2 on. */
     static final int CLIENT_ANSWERS = 4;
 
+    /** A part of {@link UnconfirmedSessions}, from feature level 3 on. */
+    static final int UNCONFIRMED = 5;
+
     /**
      * The most bytes that a slice writes, apart from the element that fills it. With the most elements it visits, a
      * slice takes about 0.3 ms.
@@ -82,6 +85,7 @@ public final class StateImage implements ImageSink {
                 .forEach((member, room) ->
                         records.node(member).varint(room.heapBytes()).varint(room.diskBytes()));
         state.answers().snapshot().forEach(row -> answers.addAll(row.parts(ANSWERS_A_RECORD)));
+        state.unconfirmed().write(records, UNCONFIRMED, () -> written(0));
         state.locks().beginImage(this);
         state.queues().beginImage(this);
         state.memory().beginImage(this);

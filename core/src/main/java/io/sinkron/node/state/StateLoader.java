@@ -142,6 +142,10 @@ public final class StateLoader {
             state.answers().load(StateCodec.readRow(in, untilMillis));
             return;
         }
+        if (type == StateImage.UNCONFIRMED) {
+            state.unconfirmed().load(in);
+            return;
+        }
         ImageRecord record = ImageWire.read(type, in);
         if (record instanceof LockRecord lock) {
             locks.load(lock);

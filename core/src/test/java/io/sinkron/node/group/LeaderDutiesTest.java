@@ -28,10 +28,11 @@ class LeaderDutiesTest {
 
     private final LeaderDuties duties = new LeaderDuties(
             new ViewKeeper(LeaseOptions.DEFAULT, List.of(NodeId.of("a"), NodeId.of("b"))),
-            new FeatureLevelKeeper(1, 1));
+            new FeatureLevelKeeper(1, 1),
+            1 << 20);
 
     private void begin() {
-        duties.observe(true, START, new ReplicatedState(), START);
+        duties.observe(true, TERM, START, new ReplicatedState(), START);
         duties.sessionOpened("s", TTL_MILLIS, START);
     }
 
