@@ -706,12 +706,12 @@
                     <requireProperty>
                       <property>release.url</property>
                       <regex>https://.+</regex>
-                      <message>Name the project's web page: -Drelease.url=https://…</message>
+                      <regexMessage>Name the project's web page: -Drelease.url=https://…</regexMessage>
                     </requireProperty>
                     <requireProperty>
                       <property>release.scm</property>
                       <regex>scm:.+</regex>
-                      <message>Name the project's repository: -Drelease.scm=scm:git:https://…</message>
+                      <regexMessage>Name the project's repository: -Drelease.scm=scm:git:https://…</regexMessage>
                     </requireProperty>
                   </rules>
                 </configuration>

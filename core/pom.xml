@@ -49,6 +49,22 @@
 
   <build>
     <plugins>
+      <!-- The plugin would also document the packages that only our own modules may read. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <sourceFileIncludes>
+            <include>module-info.java</include>
+            <include>io/sinkron/*.java</include>
+            <include>io/sinkron/cache/*.java</include>
+            <include>io/sinkron/cluster/*.java</include>
+            <include>io/sinkron/lock/*.java</include>
+            <include>io/sinkron/queue/*.java</include>
+            <include>io/sinkron/spi/*.java</include>
+          </sourceFileIncludes>
+        </configuration>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
