@@ -2,7 +2,6 @@ package io.sinkron.runtime;
 
 import io.sinkron.Answer;
 import io.sinkron.Finding;
-import io.sinkron.FindingCode;
 import io.sinkron.Refusal;
 import io.sinkron.ServiceKind;
 import io.sinkron.cluster.Setting;
@@ -14,14 +13,12 @@ import io.sinkron.node.Input;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.node.StoreAnswer;
 import io.sinkron.node.StoreRequest;
-import io.sinkron.spi.Adapter;
 import io.sinkron.spi.MemoryStore;
 import io.sinkron.spi.QueueStore;
 import io.sinkron.spi.StoreException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /** Calls the external stores for the node and returns their answers to the loop. */
@@ -31,9 +28,8 @@ final class StoreCalls {
     private final Mailbox mailbox;
     private final StoreGate queues;
     private final StoreGate memory;
-
-    /** Why the last call failed; empty if it did not. */
-    private volatile String failure = "";
+    private final StoreHealth queueHealth = new StoreHealth(ServiceKind.QUEUES);
+    private final StoreHealth memoryHealth = new StoreHealth(ServiceKind.CACHES);
 
     private int level;
 
@@ -56,26 +52,16 @@ final class StoreCalls {
     /** Returns the findings of the stores that the cluster uses. Thread-safe. */
     List<Finding> findings(Settings settings) {
         List<Finding> findings = new ArrayList<>(0);
+        long now = SystemClock.nanos();
         if (settings.is(Setting.EXTERNAL_QUEUES)) {
-            queueStore.ifPresent(store -> add(store, queues, ServiceKind.QUEUES, findings));
+            queueStore.ifPresent(
+                    store -> findings.addAll(queueHealth.findings(Findings.of(store), queues.trouble(), now)));
         }
         if (settings.is(Setting.EXTERNAL_MEMORY)) {
-            memoryStore.ifPresent(store -> add(store, memory, ServiceKind.CACHES, findings));
+            memoryStore.ifPresent(
+                    store -> findings.addAll(memoryHealth.findings(Findings.of(store), memory.trouble(), now)));
         }
         return findings;
-    }
-
-    /** A store that knows why it can't serve says it better than the failure of a call does. */
-    private void add(Adapter store, StoreGate gate, ServiceKind service, List<Finding> findings) {
-        List<Finding> own = Findings.of(store).stream()
-                .filter(finding -> finding.services().contains(service))
-                .toList();
-        own.forEach(finding -> findings.add(finding.withServices(Set.of(service))));
-        String refusal = gate.trouble();
-        String trouble = refusal.isEmpty() ? failure : refusal;
-        if (!trouble.isEmpty() && own.stream().noneMatch(finding -> finding.stops(service))) {
-            findings.add(FindingCode.STORE_UNAVAILABLE.finding(trouble).withServices(Set.of(service)));
-        }
     }
 
     /**
@@ -123,7 +109,7 @@ final class StoreCalls {
 
     private Answer answered(StoreRequest request, Answer answer) {
         if (isOperation(request)) {
-            failure = "";
+            health(request).succeeded();
         }
         return answer;
     }
@@ -134,8 +120,8 @@ final class StoreCalls {
                 && known.refusesCluster()) {
             return new Refusal.Unavailable(known.getMessage(), 1_000);
         }
-        if (isOperation(request)) {
-            failure = reason(error);
+        if (isOperation(request) && !isFull(error)) {
+            health(request).failed(reason(error), SystemClock.nanos());
         }
         return new StoreAnswer.Failed(isOperation(request) && isMaybeApplied(error), reason(error));
     }
@@ -143,6 +129,14 @@ final class StoreCalls {
     /** Listings have no effect, and don't decide whether the node is ready. */
     private static boolean isOperation(StoreRequest request) {
         return request instanceof StoreRequest.Queue || request instanceof StoreRequest.Memory;
+    }
+
+    private StoreHealth health(StoreRequest request) {
+        return request.place() == Setting.EXTERNAL_QUEUES ? queueHealth : memoryHealth;
+    }
+
+    private static boolean isFull(Throwable error) {
+        return Failures.cause(error) instanceof StoreException known && known.isFull();
     }
 
     private QueueStore queueStore() {
@@ -156,7 +150,7 @@ final class StoreCalls {
     private static String reason(Throwable error) {
         Throwable cause = Failures.cause(error);
         return cause instanceof StoreException
-                ? "the external store is unreachable: " + cause.getMessage()
+                ? "the external store is " + (isFull(error) ? "full: " : "unreachable: ") + cause.getMessage()
                 : "the external store failed: " + cause;
     }
 }

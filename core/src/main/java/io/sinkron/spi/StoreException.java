@@ -10,6 +10,9 @@ public final class StoreException extends Exception {
     /** Whether the store refuses this cluster. */
     private final boolean refusesCluster;
 
+    /** Whether the store is out of memory. */
+    private final boolean isFull;
+
     /**
      * Creates the exception.
      *
@@ -17,13 +20,14 @@ public final class StoreException extends Exception {
      * @param maybeApplied true if the operation may have been done, false if it surely was not
      */
     public StoreException(String message, boolean maybeApplied) {
-        this(message, maybeApplied, false);
+        this(message, maybeApplied, false, false);
     }
 
-    private StoreException(String message, boolean maybeApplied, boolean refusesCluster) {
+    private StoreException(String message, boolean maybeApplied, boolean refusesCluster, boolean isFull) {
         super(message);
         this.maybeApplied = maybeApplied;
         this.refusesCluster = refusesCluster;
+        this.isFull = isFull;
     }
 
     /**
@@ -33,7 +37,23 @@ public final class StoreException extends Exception {
      * @return the exception
      */
     public static StoreException ofAnotherCluster(String message) {
-        return new StoreException(message, false, true);
+        return new StoreException(message, false, true, false);
+    }
+
+    /**
+     * Creates the exception of a store that is out of memory. Its node stays ready, so that calls which make room reach it.
+     *
+     * @param message what was refused
+     * @param maybeApplied true if other operations of the same call may have been done
+     * @return the exception
+     */
+    public static StoreException ofFullStore(String message, boolean maybeApplied) {
+        return new StoreException(message, maybeApplied, false, true);
+    }
+
+    /** {@return whether the store answers, but has no memory left for what was asked} */
+    public boolean isFull() {
+        return isFull;
     }
 
     /**

@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -18,6 +19,7 @@ import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +69,14 @@ final class ClusterSlots {
     @Nullable
     Host primaryOf(byte[] key) {
         return primaries[SlotHash.getSlot(key)];
+    }
+
+    /** Returns one of a primary's slots; empty if it has none. */
+    OptionalInt slotOf(Host primary) {
+        @Nullable Host[] known = primaries;
+        return IntStream.range(0, known.length)
+                .filter(slot -> primary.equals(known[slot]))
+                .findFirst();
     }
 
     /** Returns whether a node has told where the slots are. */

@@ -2,9 +2,10 @@ package io.sinkron.redis;
 
 import io.lettuce.core.api.async.RedisAsyncCommands;
 import io.sinkron.spi.Reconnection.Sign;
-import java.util.ArrayList;
+import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.HashMap;
-import java.util.List;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +21,9 @@ import java.util.regex.Pattern;
  * @param settings those of its {@code CONFIG} that matter here; where the user may not ask, those that {@code INFO} shows
  */
 record DurabilityCheck(String info, Map<String, String> settings) {
+    /** The name of a setting that is there only if the user {@code default} is known to lack the right to write. */
+    static final String DEFAULT_USER = "user default";
+
     private static final Pattern VERSION = Pattern.compile("(?m)^redis_version:(\\d+)\\.(\\d+)");
 
     /** Versions as major times 100 plus minor. */
@@ -27,6 +31,12 @@ record DurabilityCheck(String info, Map<String, String> settings) {
 
     /** Redis 7.2 and 7.4 and Valkey 8 have {@code WAITAOF} too, but with {@code appendfsync everysec} it may answer before the file is forced (redis/redis#13793). */
     private static final int WITH_WAITAOF = 800;
+
+    /**
+     * Servers from Redis 7.0 on replay a script's writes with the rights of the user {@code default} (redis/redis#14541,
+     * valkey-io/valkey#3983). This version is known not to. Valkey calls itself 7.2.
+     */
+    private static final int REPLAYS_WITH_ALL_RIGHTS = 808;
 
     private static final Pattern REPLICAS = Pattern.compile("(?m)^connected_slaves:[1-9]");
 
@@ -37,14 +47,24 @@ record DurabilityCheck(String info, Map<String, String> settings) {
         settings = Map.copyOf(known);
     }
 
-    /** Asks a server. */
-    static CompletableFuture<DurabilityCheck> of(RedisAsyncCommands<byte[], byte[]> redis) {
+    /**
+     * Asks a server.
+     *
+     * @param key any key of this cluster
+     */
+    static CompletableFuture<DurabilityCheck> of(RedisAsyncCommands<byte[], byte[]> redis, byte[] key) {
+        String name = new String(key, StandardCharsets.UTF_8);
+        CompletableFuture<String> replay =
+                unlessRefused(redis.aclDryRun("default", "HSET", name, "field", "value"), "OK");
         CompletableFuture<String> info = unlessRefused(redis.info(), "");
         CompletableFuture<Map<String, String>> file = unlessRefused(redis.configGet("*append*"), Map.of());
         CompletableFuture<Map<String, String>> eviction = unlessRefused(redis.configGet("maxmemory-policy"), Map.of());
-        return CompletableFuture.allOf(info, file, eviction).thenApply(all -> {
+        return CompletableFuture.allOf(info, file, eviction, replay).thenApply(all -> {
             Map<String, String> settings = new HashMap<>(file.join());
             settings.putAll(eviction.join());
+            if (!"OK".equals(replay.join())) {
+                settings.put(DEFAULT_USER, "may not write");
+            }
             return new DurabilityCheck(info.join(), settings);
         });
     }
@@ -113,41 +133,61 @@ record DurabilityCheck(String info, Map<String, String> settings) {
         return Optional.empty();
     }
 
-    /** A sentence for each danger to acknowledged writes; empty for none. */
-    List<String> warnings(Acknowledge acknowledge) {
+    /** A sentence for each danger to acknowledged writes, by the setting that causes it; empty for none. */
+    Map<String, String> risks(Acknowledge acknowledge) {
         if (settings.isEmpty()) {
-            return List.of(
+            return Map.of(
+                    "settings",
                     "Redis does not show its settings (INFO, CONFIG GET): whether it keeps acknowledged writes over a"
                             + " restart is not known");
         }
-        List<String> warnings = new ArrayList<>();
+        Map<String, String> risks = new LinkedHashMap<>();
+        if (settings.containsKey(DEFAULT_USER)
+                && !"no".equals(settings.get("appendonly"))
+                && version() < REPLAYS_WITH_ALL_RIGHTS) {
+            risks.put(
+                    DEFAULT_USER,
+                    "Redis's user 'default' may not write, so this server may drop acknowledged messages"
+                            + " when it reads its append-only file at a restart: set `user default off ~* &* +@all`");
+        }
         String fsync = settings.get("appendfsync");
         if ("no".equals(settings.get("appendonly"))) {
-            warnings.add(
+            risks.put(
+                    "appendonly",
                     "Redis has no append-only file (appendonly no): a restart loses acknowledged messages, up to all of them");
         } else if (fsync == null && !acknowledge.isFsynced()) {
-            warnings.add("Redis does not show appendfsync (CONFIG GET): unless that is 'always', a crash of its machine"
-                    + " loses the last acknowledged messages");
+            risks.put(
+                    "appendfsync",
+                    "Redis does not show appendfsync (CONFIG GET): unless that is 'always', a crash of its machine"
+                            + " loses the last acknowledged messages");
         } else if (!"always".equals(fsync) && !acknowledge.isFsynced()) {
-            warnings.add("Redis forces its append-only file with appendfsync " + fsync
-                    + ": a crash of its machine loses up to "
-                    + ("everysec".equals(fsync) ? "a second" : "half a minute")
-                    + " of acknowledged messages; with 'always' none");
+            risks.put(
+                    "appendfsync",
+                    "Redis forces its append-only file with appendfsync " + fsync
+                            + ": a crash of its machine loses up to "
+                            + ("everysec".equals(fsync) ? "a second" : "half a minute")
+                            + " of acknowledged messages; with 'always' none");
         }
         if ("yes".equals(settings.get("appendonly")) && "yes".equals(settings.get("no-appendfsync-on-rewrite"))) {
-            warnings.add("Redis forces nothing to its disk while it saves or rewrites a file (no-appendfsync-on-rewrite"
-                    + " yes): a crash of its machine then loses up to half a minute of acknowledged messages");
+            risks.put(
+                    "no-appendfsync-on-rewrite",
+                    "Redis forces nothing to its disk while it saves or rewrites a file (no-appendfsync-on-rewrite"
+                            + " yes): a crash of its machine then loses up to half a minute of acknowledged messages");
         }
         if (acknowledge.replicas() == 0 && mayGoStale()) {
-            warnings.add("Redis has replicas, and nothing stops a primary that was replaced unnoticed: it acknowledges"
-                    + " messages that are lost. Set min-replicas-to-write 1, or use acknowledge=replicated(1)");
+            risks.put(
+                    "min-replicas-to-write",
+                    "Redis has replicas, and nothing stops a primary that was replaced unnoticed: it acknowledges"
+                            + " messages that are lost. Set min-replicas-to-write 1, or use acknowledge=replicated(1)");
         }
         String policy = settings.get("maxmemory-policy");
         if (policy != null && !"noeviction".equals(policy)) {
-            warnings.add("Redis deletes keys when its memory is full (maxmemory-policy " + policy
-                    + "): messages would vanish; it must be noeviction");
+            risks.put(
+                    "maxmemory-policy",
+                    "Redis deletes keys when its memory is full (maxmemory-policy " + policy
+                            + "): messages would vanish; it must be noeviction");
         }
-        return List.copyOf(warnings);
+        return Collections.unmodifiableMap(risks);
     }
 
     /**

@@ -10,21 +10,18 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * One cluster owns all keys with a prefix; its id is kept beside them, under {@code <prefix>:cluster}, with the format of the keys and a random number. Redis is asked for it at the start, at each new
  * connection, every two seconds, and when an answer shows that keys are missing. A number that this node doesn't know means that Redis has lost all keys: they are this cluster's again, and the loss is
- * logged once.
+ * counted.
  *
  * <p>Thread-safe.
  */
 final class KeyOwner {
     /** The format of the keys and of what is in them, see {@code docs/internals/storage.md}. */
     private static final int FORMAT = 3;
-
-    private static final Logger LOG = LoggerFactory.getLogger(KeyOwner.class);
 
     private final String prefix;
     private final byte[] key;
@@ -37,7 +34,7 @@ final class KeyOwner {
     /** The random number beside the id; empty until it is known. */
     private String number = "";
 
-    private volatile int losses;
+    private final AtomicInteger losses = new AtomicInteger();
 
     private final CompletableFuture<Void> owned = new CompletableFuture<>();
 
@@ -68,7 +65,7 @@ final class KeyOwner {
 
     /** Returns how often this node has seen that Redis has lost the keys. */
     int losses() {
-        return losses;
+        return losses.get();
     }
 
     /** Makes the cluster the owner of the keys; fails if another one is, or if they are from before release 0.1.0. */
@@ -153,22 +150,15 @@ final class KeyOwner {
                             + " one is gone for good and this one takes over its queues:"
                             + " redis-cli SET " + prefix + ":cluster '" + ours + " " + FORMAT + "'");
         }
-        boolean isLost;
         synchronized (this) {
-            isLost = clusterId == id && !number.isEmpty() && !number.equals(found);
+            if (clusterId == id && !number.isEmpty() && !number.equals(found)) {
+                losses.incrementAndGet();
+            }
             clusterId = id;
             number = found;
-            losses += isLost ? 1 : 0;
             refusal = null;
         }
         owned.complete(null);
-        if (isLost) {
-            LOG.warn(
-                    "Redis has lost all keys '{}:…' (FLUSHALL, or a restart without its data). Messages and cached values"
-                            + " that only Redis had are gone. The keys are marked as this cluster's again, and it goes on"
-                            + " with empty queues",
-                    prefix);
-        }
     }
 
     private CompletionException refused(long id, String message) {

@@ -40,6 +40,11 @@ final class MessageNames {
         return "." + HEX.formatHex(nonce.array());
     }
 
+    /** Returns the sequence of an id that {@link #id} has made. */
+    static long sequence(String id) {
+        return Long.parseLong(id, id.indexOf('-', 1) + 1, id.lastIndexOf('-'), RADIX);
+    }
+
     /** Key and tag of an id; null if it is none. */
     static byte[] parseId(String id) {
         return parse(id, id.length());

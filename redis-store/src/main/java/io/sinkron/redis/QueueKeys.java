@@ -85,6 +85,11 @@ final class QueueKeys {
         return (prefix + ":fence" + tag).getBytes(StandardCharsets.UTF_8);
     }
 
+    /** Returns a key in this slot of a Redis Cluster that never exists. */
+    static byte[] probe(String prefix, int slot) {
+        return (prefix + ":probe:{" + SlotTags.OF_SLOT[slot] + "}").getBytes(StandardCharsets.UTF_8);
+    }
+
     /** The list of all queues; of no queue's slot. */
     static byte[] index(String prefix) {
         return (prefix + ":queues").getBytes(StandardCharsets.UTF_8);

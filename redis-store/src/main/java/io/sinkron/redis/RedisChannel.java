@@ -19,7 +19,9 @@ import io.sinkron.spi.Reconnection.Sign;
 import io.sinkron.spi.StoreException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -89,6 +91,9 @@ final class RedisChannel {
     /** How often in a row a name must resolve to another server. Once is not enough, because addresses may take turns. */
     private static final int MOVED_LOOKS = 2;
 
+    /** A server counts as full for so long after a refusal: longer than from one {@link #checkMemory} to the next. */
+    private static final long FULL_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private final RedisServers servers;
 
     /** Where it leads: the primary at the URI of all, or one of a cluster. */
@@ -115,7 +120,8 @@ final class RedisChannel {
     /** The server of the newest connection. */
     private volatile String server = "";
 
-    private volatile List<String> warnings = List.of();
+    private volatile Map<String, String> risks = Map.of();
+    private volatile long fullUntil = System.nanoTime();
 
     /** @param first made by {@link RedisServers#connect} */
     RedisChannel(RedisServers servers, RedisServers.Server first, RedisOptions options) {
@@ -137,6 +143,11 @@ final class RedisChannel {
         channel.trouble = StoreErrors.rootMessage(failure);
         channel.connectLater();
         return channel;
+    }
+
+    /** Says why a channel that leads nowhere does so. */
+    void because(String reason) {
+        trouble = reason;
     }
 
     /** Refuses all calls. It stands for a cluster of which no primary is known yet. */
@@ -248,6 +259,13 @@ final class RedisChannel {
         return single(CommandType.ZSCAN, new NestedMultiOutput<>(CODEC), args);
     }
 
+    /** The values of a hash's fields; null for a missing one. */
+    CompletionStage<List<Object>> fields(byte[] key, String... names) {
+        CommandArgs<byte[], byte[]> args = new CommandArgs<>(CODEC).addKey(key);
+        Arrays.stream(names).forEach(args::add);
+        return single(CommandType.HMGET, new NestedMultiOutput<>(CODEC), args);
+    }
+
     /** Whether a hash has the field. */
     CompletionStage<Boolean> hasField(byte[] key, String field) {
         return single(
@@ -265,21 +283,43 @@ final class RedisChannel {
         return maxOutstanding;
     }
 
-    /** Returns what endangers acknowledged writes at the server of the newest connection. */
-    List<String> warnings() {
-        return warnings;
+    /** Returns what endangers acknowledged writes at the server of the newest connection, by setting. */
+    Map<String, String> risks() {
+        return risks;
+    }
+
+    /** Takes note that the server has refused something for lack of memory. */
+    void noteFull() {
+        fullUntil = System.nanoTime() + FULL_NANOS;
+    }
+
+    /** Whether the server has lately been out of memory. */
+    boolean isFull() {
+        return System.nanoTime() - fullUntil < 0;
+    }
+
+    /**
+     * Looks whether the server still answers, and whether it is out of memory.
+     *
+     * @param absent a key of the server that never exists
+     */
+    void checkMemory(byte[] absent) {
+        if (link != null) {
+            CommandArgs<byte[], byte[]> args =
+                    new CommandArgs<>(CODEC).addKey(absent).add(new byte[0]).add("XX");
+            single(CommandType.SET, new StatusOutput<>(CODEC), args);
+        }
+    }
+
+    /** Returns where it leads, without a password. */
+    @Override
+    public String toString() {
+        return target.toString();
     }
 
     /** Returns where it leads, and why there is no connection. */
     String trouble() {
         return target + ": " + trouble;
-    }
-
-    /** Looks whether the server still answers. */
-    void checkAnswer() {
-        if (link != null) {
-            single(CommandType.PING, new StatusOutput<>(CODEC), new CommandArgs<>(CODEC));
-        }
     }
 
     /** Changes with each new connection, whose server may not know what was sent on an earlier one. */
@@ -321,6 +361,7 @@ final class RedisChannel {
         CommandArgs<byte[], byte[]> args =
                 new CommandArgs<>(CODEC).addKey(servers.probe()).add(new byte[0]);
         single(CommandType.HDEL, new IntegerOutput<>(CODEC), args);
+        checkMemory(servers.probe());
         checkOwner();
         servers.hasMoved(target, current.connection()).thenAccept(hasMoved -> {
             if (!hasMoved) {
@@ -331,12 +372,13 @@ final class RedisChannel {
         });
     }
 
-    /** Gives the connection up if the server's settings have changed, so that they break the promise of {@link Acknowledge}. */
+    /** Reads the server's settings again. Gives the connection up if they break the promise of {@link Acknowledge}. */
     void checkSettings() {
         Link current = link;
         Acknowledge acknowledge = options.acknowledge();
-        if (current != null && acknowledge.isStrict()) {
-            DurabilityCheck.of(current.connection().async()).thenAccept(settings -> {
+        if (current != null) {
+            DurabilityCheck.of(current.connection().async(), servers.probe()).thenAccept(settings -> {
+                risks = settings.risks(acknowledge);
                 boolean isSame = settings.needsWaitAof(acknowledge) == current.server.needsWaitAof();
                 settings.refusal(acknowledge)
                         .or(() -> isSame ? Optional.empty() : Optional.of("appendfsync has changed"))
@@ -355,7 +397,7 @@ final class RedisChannel {
             trouble = reason;
             lostAt = now;
         }
-        LOG.warn("Closed the connection to {}: {}. Reconnecting; until then calls are refused", target, reason);
+        LOG.info("Closed the connection to {}: {}. Reconnecting; until then calls are refused", target, reason);
         onMoved.accept(new StoreException(reason, false));
         drain(current);
         connectLater();
@@ -401,7 +443,7 @@ final class RedisChannel {
         synchronized (this) {
             if (!isClosed) {
                 server = found.identity(); // before a call can get there
-                warnings = found.warnings();
+                risks = found.risks();
                 reconnection.connected(System.nanoTime());
                 link = fresh;
             }
@@ -515,6 +557,9 @@ final class RedisChannel {
         for (AsyncCommand<byte[], byte[], ?> command : commands) {
             command.whenComplete((reply, error) -> {
                 Sign sign = StoreErrors.sign(error);
+                if (StoreErrors.isNoMemory(error)) {
+                    noteFull();
+                }
                 if (target.isNode() && StoreErrors.isElsewhere(error)) {
                     onMoved.accept(error); // the server is well, and the caller asks again
                 } else if (sign != Sign.SERVES) {

@@ -1,6 +1,7 @@
 package io.sinkron.redis;
 
 import io.sinkron.Bytes;
+import io.sinkron.Finding;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.MemoryAnswer;
@@ -142,6 +143,11 @@ final class RedisMemoryStore implements MemoryStore {
     }
 
     @Override
+    public List<Finding> findings() {
+        return routes.findings(List.of(routes.memory(shared)));
+    }
+
+    @Override
     public String server() {
         return routes.memory(shared).server();
     }
@@ -223,7 +229,9 @@ final class RedisMemoryStore implements MemoryStore {
                 maybeApplied |= StoreErrors.of(e).isMaybeApplied();
             }
         }
-        return new StoreException(first.getMessage(), maybeApplied);
+        return first.isFull()
+                ? StoreException.ofFullStore(first.getMessage(), maybeApplied)
+                : new StoreException(first.getMessage(), maybeApplied);
     }
 
     private static byte[] encode(MemoryValue value) {

@@ -1,5 +1,6 @@
 package io.sinkron.redis;
 
+import io.sinkron.Finding;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.QueueAnswer;
@@ -17,8 +18,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.stream.Stream;
 
 /**
  * Queues in Redis. A list of operations is cut into as few script calls as the bounds allow, and a long operation is done in several; a call is sent when
@@ -32,8 +32,6 @@ final class RedisQueueStore implements QueueStore {
     /** The budget of a script call, in Redis commands: one to three milliseconds. */
     static final int BUDGET = 300;
 
-    private static final Logger LOG = LoggerFactory.getLogger(RedisQueueStore.class);
-
     /** Epochs are compared as doubles by the script. */
     private static final long MAX_EPOCH = 1L << 53;
 
@@ -43,6 +41,7 @@ final class RedisQueueStore implements QueueStore {
     private final Runnable onClose;
     private final QueueIndex index;
     private final IdExpiry expiry;
+    private final LostWrites lostWrites;
     private final Future<?> ticks;
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
@@ -51,8 +50,6 @@ final class RedisQueueStore implements QueueStore {
 
     /** Rises whenever a call ends without a known outcome. Redis does nothing of an earlier turn once it has seen a later one. */
     private final AtomicLong turn = new AtomicLong();
-
-    private final AtomicBoolean isFull = new AtomicBoolean();
 
     private volatile int level = FeatureLevel.V1;
 
@@ -63,13 +60,18 @@ final class RedisQueueStore implements QueueStore {
         this.onClose = onClose;
         this.index = new QueueIndex(routes, options.prefix());
         this.expiry = new IdExpiry(routes, options.prefix(), clock);
-        this.ticks = routes.everySecond(expiry::tick);
+        this.lostWrites = new LostWrites(routes, options.prefix(), parts.nanos());
+        this.ticks = routes.everySecond(() -> {
+            expiry.tick();
+            lostWrites.tick();
+        });
     }
 
     /** A list of operations in progress. One script call runs at a time; its answer starts the next one. */
     private final class Execution {
         final String queue;
         final long epoch;
+        final RedisChannel channel;
         final QueueCalls calls;
         final byte[] meta;
         final byte[] fence;
@@ -85,7 +87,9 @@ final class RedisQueueStore implements QueueStore {
             this.epoch = epoch;
             this.meta = QueueKeys.checkedMeta(options.prefix(), queue);
             this.fence = QueueKeys.fence(options.prefix(), meta, routes.isCluster());
-            this.calls = routes.of(meta).calls();
+            RedisRoutes.Route route = routes.of(meta);
+            this.channel = route.channel();
+            this.calls = route.calls();
             this.waiting = new ArrayDeque<>(operations.size());
             operations.forEach(operation -> waiting.add(new PendingOperation(epoch, operation)));
             this.answers = new ArrayList<>(operations.size());
@@ -107,6 +111,7 @@ final class RedisQueueStore implements QueueStore {
 
         void next() {
             if (waiting.isEmpty()) {
+                lostWrites.acknowledged(queue, epoch, answers, channel);
                 result.complete(List.copyOf(answers));
                 return;
             }
@@ -190,7 +195,9 @@ final class RedisQueueStore implements QueueStore {
                 }
                 for (int i = 0; i < replies.size(); i++) {
                     PendingOperation pending = batch.get(i);
-                    noteMemory(pending.operation(), replies.get(i));
+                    if (QueueReplies.isOutOfMemory(replies.get(i))) {
+                        channel.noteFull();
+                    }
                     if (pending.accept(reader, replies.get(i))) {
                         answers.add(pending.answer());
                         hasLoss |= isLoss(pending.answer());
@@ -260,9 +267,18 @@ final class RedisQueueStore implements QueueStore {
             return CompletableFuture.failedFuture(refusal);
         }
         Execution execution = new Execution(queue, epoch, operations);
+        lostWrites.sending(queue, epoch, operations, execution.channel);
         var unused = execution.result.whenComplete((answers, error) -> expiry.used(queue, operations));
         execution.next();
         return execution.result;
+    }
+
+    @Override
+    public List<Finding> findings() {
+        return isClosed.get()
+                ? List.of()
+                : Stream.concat(routes.queueFindings().stream(), lostWrites.findings().stream())
+                        .toList();
     }
 
     @Override
@@ -288,21 +304,6 @@ final class RedisQueueStore implements QueueStore {
             ticks.cancel(false);
             routes.closeQueues();
             onClose.run();
-        }
-    }
-
-    /** Says once that memory is over, and once that it isn't any more. */
-    private void noteMemory(QueueOp operation, Object reply) {
-        if (!(operation instanceof QueueOp.Enqueue)) {
-            return;
-        }
-        boolean isOver = QueueReplies.isOutOfMemory(reply);
-        if (isOver != isFull.get() && isFull.compareAndSet(!isOver, isOver)) {
-            if (isOver) {
-                LOG.warn("Redis is out of memory (maxmemory): messages are refused as queue-full until there is room");
-            } else {
-                LOG.info("Redis has memory again");
-            }
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.sinkron.redis;
 
+import io.sinkron.Finding;
 import io.sinkron.redis.RedisAddress.Host;
 import io.sinkron.redis.RedisServers.Slots;
 import io.sinkron.spi.StoreException;
@@ -156,7 +157,7 @@ final class RedisRoutes implements AutoCloseable {
     /** Returns what endangers acknowledged writes at the servers of the newest connections. */
     List<String> warnings() {
         return channels()
-                .flatMap(channel -> channel.warnings().stream())
+                .flatMap(channel -> channel.risks().values().stream())
                 .distinct()
                 .toList();
     }
@@ -187,6 +188,34 @@ final class RedisRoutes implements AutoCloseable {
         return servers.owner().refusal();
     }
 
+    /** Returns what is wrong with the servers of the queues. */
+    List<Finding> queueFindings() {
+        return findings(Stream.concat(fixed.stream(), nodes.values().stream())
+                .map(Route::channel)
+                .toList());
+    }
+
+    /** Returns what is wrong with the servers behind these connections. */
+    List<Finding> findings(List<RedisChannel> channels) {
+        if (isClosed) {
+            return List.of();
+        } else if (slots != null && nodes.isEmpty()) {
+            anyNode.channel().because(slots.trouble());
+            return RedisFindings.of(List.of(anyNode.channel()), refusal());
+        }
+        return RedisFindings.of(channels, refusal());
+    }
+
+    /** Names the servers that calls go to. */
+    List<String> servers() {
+        return channels().map(RedisChannel::server).toList();
+    }
+
+    /** See {@link KeyOwner#losses}. */
+    int losses() {
+        return servers.owner().losses();
+    }
+
     /** Runs a task that doesn't block once a second, until it is cancelled or the connections are closed. */
     Future<?> everySecond(Runnable task) {
         return servers.timer().scheduleWithFixedDelay(task, 1, 1, TimeUnit.SECONDS);
@@ -199,7 +228,8 @@ final class RedisRoutes implements AutoCloseable {
         if (slots != null) {
             slots.refresh();
             owner().checkOwner();
-            channels().forEach(RedisChannel::checkAnswer);
+            nodes.forEach((host, node) -> slots.slotOf(host)
+                    .ifPresent(slot -> node.channel().checkMemory(QueueKeys.probe(options.prefix(), slot))));
         } else {
             servers.checkSentinels();
             channels().forEach(RedisChannel::check);

@@ -110,7 +110,7 @@ final class RedisServers implements AutoCloseable {
      *     connection counts as another server
      * @param hasFunctions whether it has the functions of {@link Script.Library}
      * @param needsWaitAof whether it has to be asked for each call whether its file is on the disk
-     * @param warnings what endangers acknowledged writes there
+     * @param risks what endangers acknowledged writes there, by setting
      * @param replaced completes with the reason when Sentinel replaces the server, and the connection is closed then; cancelled when
      *     the connection is given up
      */
@@ -120,7 +120,7 @@ final class RedisServers implements AutoCloseable {
             String identity,
             boolean hasFunctions,
             boolean needsWaitAof,
-            List<String> warnings,
+            Map<String, String> risks,
             CompletableFuture<String> replaced) {}
 
     /**
@@ -172,7 +172,7 @@ final class RedisServers implements AutoCloseable {
 
     /** One server of a cluster. */
     Target node(Host host) {
-        return new Target("Redis at " + host, List.of(address.server(host, options.commandTimeout())), true);
+        return new Target(host.toString(), List.of(address.server(host, options.commandTimeout())), true);
     }
 
     /** A connection ends with its server: the next one may lead to another. */
@@ -262,7 +262,7 @@ final class RedisServers implements AutoCloseable {
     }
 
     private CompletableFuture<Server> prepared(StatefulRedisConnection<byte[], byte[]> connection, Target target) {
-        CompletableFuture<DurabilityCheck> durability = DurabilityCheck.of(connection.async());
+        CompletableFuture<DurabilityCheck> durability = DurabilityCheck.of(connection.async(), probe);
         return durability
                 .thenCombine(checksSlots(connection.async()), RedisServers::slots)
                 .thenCompose(slots -> prepared(connection, target, slots, durability.join()));
@@ -344,7 +344,7 @@ final class RedisServers implements AutoCloseable {
                 identity.isEmpty() ? "connection " + unnamed.incrementAndGet() : identity,
                 hasFunctions,
                 needsWaitAof,
-                durability.warnings(acknowledge),
+                durability.risks(acknowledge),
                 new CompletableFuture<>());
     }
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,7 +18,8 @@ import org.slf4j.LoggerFactory;
  * The two stores kept in one Redis (6.2 or newer: a primary, alone or behind Sentinel, or a Redis Cluster). When Redis gets another primary they find it by themselves, by its
  * name or through Sentinel; until then calls fail at once. Commands are never sent twice: a call whose answer was lost fails as "maybe applied".
  *
- * <p>At start it logs a warning for each setting of Redis that endangers acknowledged messages. Thread-safe.
+ * <p>The stores tell their node what is wrong with Redis, and which of its settings endanger acknowledged messages, as
+ * {@linkplain io.sinkron.Finding findings}. Thread-safe.
  */
 public final class RedisStores implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RedisStores.class);
@@ -33,18 +35,23 @@ public final class RedisStores implements AutoCloseable {
      *
      * @param clock milliseconds as a text; the empty text is the time of Redis
      * @param budget how much a call of the queues' script may cost Redis
+     * @param nanos the monotonic clock by which findings about past events end
      */
-    record Parts(Supplier<String> clock, int budget) {
+    record Parts(Supplier<String> clock, int budget, LongSupplier nanos) {
         static Parts real() {
-            return new Parts(() -> "", RedisQueueStore.BUDGET);
+            return new Parts(() -> "", RedisQueueStore.BUDGET, System::nanoTime);
         }
 
         Parts withClock(Supplier<String> newClock) {
-            return new Parts(newClock, budget);
+            return new Parts(newClock, budget, nanos);
         }
 
         Parts withBudget(int newBudget) {
-            return new Parts(clock, newBudget);
+            return new Parts(clock, newBudget, nanos);
+        }
+
+        Parts withNanos(LongSupplier newNanos) {
+            return new Parts(clock, budget, newNanos);
         }
     }
 
@@ -127,7 +134,6 @@ public final class RedisStores implements AutoCloseable {
         known.ifPresent(
                 file -> servers.owner().owned().thenRunAsync(() -> file.served(routes.kind()), servers.timer()));
         servers.address().warnings().forEach(warning -> LOG.warn("{}", warning));
-        routes.warnings().forEach(warning -> LOG.warn("{}", warning));
         return new RedisStores(servers, routes, options, parts);
     }
 
@@ -157,7 +163,7 @@ public final class RedisStores implements AutoCloseable {
     }
 
     /**
-     * {@return what endangers acknowledged writes, as seen on the newest connection} One sentence for each
+     * {@return what endangers acknowledged writes, as last seen} One sentence for each
      * risk; empty if there is none.
      */
     public List<String> durabilityWarnings() {

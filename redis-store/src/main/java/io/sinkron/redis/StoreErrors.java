@@ -63,7 +63,7 @@ final class StoreErrors {
 
     /** Redis has no memory left for what may grow; nothing was done. */
     static boolean isNoMemory(Throwable error) {
-        return answer(error).startsWith("OOM");
+        return code(answer(error)).equals("OOM");
     }
 
     /** The server doesn't have the command, or not for this user. */
@@ -152,7 +152,8 @@ final class StoreErrors {
         boolean isDirty = ours >= 0
                 ? message.startsWith("1", ours + OURS.length())
                 : !NOT_DONE.contains(code) && !NO_WRITES.contains(code);
-        return new StoreException("Redis answered: " + text(message), isDirty);
+        String said = "Redis answered: " + text(message);
+        return code.equals("OOM") ? StoreException.ofFullStore(said, isDirty) : new StoreException(said, isDirty);
     }
 
     /** Without what our scripts put before an error: {@code SINKRON 0} and a space. */

@@ -39,7 +39,7 @@ final class DocumentedUser {
     static void assertNothingDenied(RedisProcess redis) {
         assertEquals(
                 List.of(),
-                Pattern.compile("object\r\n\\$\\d+\r\n(?!client|config|function)(.*)")
+                Pattern.compile("object\r\n\\$\\d+\r\n(?!client|config|function|acl)(.*)")
                         .matcher(redis.command("ACL", "LOG", "100"))
                         .results()
                         .map(denied -> denied.group(1))

@@ -195,6 +195,17 @@ final class RedisProcess implements AutoCloseable {
         }
     }
 
+    /** Kills it, and starts it with these lines as its file of users. Its default user need not answer any more. */
+    void restartWithUsers(String... lines) throws IOException {
+        kill();
+        Files.write(users(), List.of(lines));
+        restart();
+    }
+
+    private Path users() {
+        return directory.resolve("users.acl");
+    }
+
     /** Gives the default user a password, which {@link #command} then uses. */
     void requirePassword(String newPassword) {
         command("ACL", "SETUSER", "default", ">" + newPassword);
@@ -291,6 +302,9 @@ final class RedisProcess implements AutoCloseable {
             command.addAll(
                     List.of("--enable-debug-command", "yes")); // the Redis that comes with the tests needs no leave
         }
+        if (Files.exists(users())) {
+            command.addAll(List.of("--aclfile", users().toString()));
+        }
         for (int i = 0; i < settings.size(); i += 2) {
             command.add("--" + settings.get(i));
             command.add(settings.get(i + 1));
@@ -322,7 +336,7 @@ final class RedisProcess implements AutoCloseable {
 
     private boolean answers() {
         try {
-            return command("PING").startsWith("+PONG");
+            return command("PING").startsWith(Files.exists(users()) ? "-NOAUTH" : "+PONG");
         } catch (UncheckedIOException e) {
             return false;
         }

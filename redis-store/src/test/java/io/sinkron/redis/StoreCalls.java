@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
 import io.sinkron.spi.MemoryValue;
@@ -22,6 +24,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** The words of the tests of failures. */
@@ -119,6 +122,33 @@ final class StoreCalls {
                 .getMessage();
         assertTrue(message.contains(why), message);
         return message;
+    }
+
+    /** Waits for a finding whose message has the text. */
+    static Finding awaitFinding(Supplier<List<Finding>> findings, FindingCode code, String text)
+            throws InterruptedException {
+        Predicate<Finding> wanted =
+                finding -> code.matches(finding) && finding.message().contains(text);
+        return awaitFindings(findings, all -> all.stream().anyMatch(wanted)).stream()
+                .filter(wanted)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Waits until no finding has the code. */
+    static void awaitNo(Supplier<List<Finding>> findings, FindingCode code) throws InterruptedException {
+        awaitFindings(findings, all -> all.stream().noneMatch(code::matches));
+    }
+
+    private static List<Finding> awaitFindings(Supplier<List<Finding>> findings, Predicate<List<Finding>> wanted)
+            throws InterruptedException {
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+        List<Finding> all = findings.get();
+        for (; !wanted.test(all); all = findings.get()) {
+            assertTrue(System.nanoTime() < end, all.toString());
+            TimeUnit.MILLISECONDS.sleep(10);
+        }
+        return all;
     }
 
     /** How a call fails: always so, and soon. */

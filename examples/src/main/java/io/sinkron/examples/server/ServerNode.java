@@ -158,8 +158,10 @@ public final class ServerNode implements AutoCloseable {
             return;
         }
         try {
-            RedisStores redis =
-                    RedisStores.connect(member.redis().get(), RedisOptions.DEFAULT.withPrefix(member.redisPrefix()));
+            RedisStores redis = RedisStores.connect(
+                    member.redis().get(),
+                    RedisOptions.DEFAULT.withPrefix(member.redisPrefix()),
+                    member.dataDirectory());
             builder.queueStore(redis.queueStore()).memoryStore(redis.memoryStore());
         } catch (IOException e) {
             throw new StartException("--redis: " + e.getMessage(), e);

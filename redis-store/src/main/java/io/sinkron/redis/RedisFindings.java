@@ -1,0 +1,61 @@
+package io.sinkron.redis;
+
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
+import io.sinkron.spi.StoreException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Says what is wrong with the servers behind some connections, from what the connections have seen. */
+@NullMarked
+final class RedisFindings {
+    /** How Redis refuses a user, a password or a command. */
+    private static final Pattern DENIED = Pattern.compile("\\b(WRONGPASS|NOAUTH|NOPERM|ERR AUTH|invalid password)\\b");
+
+    private RedisFindings() {}
+
+    /**
+     * Returns one finding for each trouble, however many connections have it.
+     *
+     * @param refusal why the keys are not this cluster's; null if they are
+     */
+    static List<Finding> of(List<RedisChannel> channels, @Nullable StoreException refusal) {
+        if (refusal != null) {
+            return List.of(FindingCode.STORE_UNAVAILABLE.finding(String.valueOf(refusal.getMessage())));
+        }
+        Map<List<String>, Finding> found = new LinkedHashMap<>();
+        for (RedisChannel channel : channels) {
+            if (channel.connection() == null) {
+                String trouble = channel.trouble();
+                add(
+                        DENIED.matcher(trouble).find()
+                                ? FindingCode.REDIS_ACCESS_DENIED.finding("Redis refuses this node at " + trouble)
+                                : FindingCode.REDIS_AWAY.finding("no connection to Redis at " + trouble),
+                        found);
+            } else if (channel.isFull()) {
+                add(
+                        FindingCode.REDIS_FULL.finding("Redis at " + channel
+                                + " is full (maxmemory), and refuses new messages and cache values"),
+                        found);
+            }
+            channel.risks().forEach((setting, risk) -> add(notDurable(setting, risk), found));
+        }
+        return List.copyOf(found.values());
+    }
+
+    /** The other risks are choices that many operators make; with this one an orderly restart loses messages. */
+    private static Finding notDurable(String setting, String risk) {
+        Finding usual = FindingCode.REDIS_NOT_DURABLE.finding(setting, risk);
+        return setting.equals(DurabilityCheck.DEFAULT_USER)
+                ? new Finding(usual.code(), Finding.Severity.ERROR, usual.services(), setting, risk, usual.action())
+                : usual;
+    }
+
+    private static void add(Finding finding, Map<List<String>, Finding> found) {
+        found.putIfAbsent(List.of(finding.code(), finding.subject()), finding);
+    }
+}
