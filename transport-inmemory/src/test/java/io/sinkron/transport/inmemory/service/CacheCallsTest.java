@@ -1,0 +1,530 @@
+package io.sinkron.transport.inmemory.service;
+
+import static io.sinkron.CallOptions.DEFAULT;
+import static io.sinkron.transport.inmemory.service.InterceptedNode.UNAVAILABLE;
+import static io.sinkron.transport.inmemory.service.InterceptedNode.assertAbout;
+import static io.sinkron.transport.inmemory.service.InterceptedNode.assertGaps;
+import static java.time.Duration.ofSeconds;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.Bytes;
+import io.sinkron.CancelledException;
+import io.sinkron.Codec;
+import io.sinkron.IndeterminateException;
+import io.sinkron.NodeId;
+import io.sinkron.Refusal;
+import io.sinkron.SinkronException;
+import io.sinkron.Subscription;
+import io.sinkron.UnavailableException;
+import io.sinkron.cache.CacheClosedException;
+import io.sinkron.cache.CacheConfig;
+import io.sinkron.cache.CacheEntry;
+import io.sinkron.cache.CacheEvent;
+import io.sinkron.cache.CacheLine;
+import io.sinkron.cache.CacheMismatchException;
+import io.sinkron.cache.CacheStatistics;
+import io.sinkron.cache.CacheWriter;
+import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.LineState;
+import io.sinkron.cache.LoadFailedException;
+import io.sinkron.cache.PutOptions;
+import io.sinkron.cache.WriterFailedException;
+import io.sinkron.common.CacheKeys;
+import io.sinkron.machine.cache.CacheAnswer;
+import io.sinkron.machine.cache.CacheRequest;
+import io.sinkron.machine.cache.CacheRequest.Await;
+import io.sinkron.machine.cache.CacheRequest.Claim;
+import io.sinkron.machine.cache.CacheRequest.Fulfil;
+import io.sinkron.machine.cache.CacheRequest.ListKeys;
+import io.sinkron.machine.cache.CacheRequest.Listen;
+import io.sinkron.machine.cache.CacheRequest.Put;
+import io.sinkron.machine.cache.CacheRequest.Sweep;
+import io.sinkron.machine.cache.CacheRequest.Unclaim;
+import io.sinkron.machine.cache.CacheRequest.Update;
+import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.node.Call;
+import io.sinkron.transport.inmemory.service.InterceptedNode.Rule;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The steps of a cache's calls, when one of them is refused, overtaken or late. */
+class CacheCallsTest {
+    private static final Refusal FULL = new Refusal.StateFull(1 << 20);
+
+    @RegisterExtension
+    private final InterceptedNode node = new InterceptedNode();
+
+    private final List<String> stored = new ArrayList<>();
+
+    private CoherentCache<String, String> open(UnaryOperator<CacheConfig.Builder<String, String>> options) {
+        CoherentCache<String, String> cache =
+                node.sinkron.cache(options.apply(CacheConfig.builder("c")).build());
+        node.await(cache.whenOpen());
+        return cache;
+    }
+
+    private CoherentCache<String, String> open() {
+        return open(options -> options);
+    }
+
+    private CoherentCache<String, String> withWriter(Runnable code) {
+        return open(options -> options.writeTimeout(ofSeconds(3)).writer(new CacheWriter<>() {
+            @Override
+            public void write(String key, String value, long version) {
+                code.run();
+                stored.add(key + "=" + value);
+            }
+
+            @Override
+            public void delete(String key, long version) {
+                write(key, "", version);
+            }
+        }));
+    }
+
+    private static void assertRefusal(String code, String detail, SinkronException failure) {
+        assertEquals(code, failure.refusal().code());
+        assertTrue(failure.refusal().detail().contains(detail), failure::getMessage);
+    }
+
+    // Opening and generations
+
+    @Test
+    void aFoundingWhoseAnswerIsLostDoesNotFailTheOpening() {
+        node.loseAnswers(Update.class).once();
+        open().put("k", "v");
+        node.answer(Update.class, UNAVAILABLE);
+        node.failure(
+                UnavailableException.class,
+                node.sinkron.cache("other", Codec.utf8(), Codec.utf8()).whenOpen());
+    }
+
+    @Test
+    void aDestructionWaitsForTheOpening() {
+        Rule late = node.holdCalls(Update.class).once();
+        CoherentCache<String, String> cache = node.sinkron.cache("c", Codec.utf8(), Codec.utf8());
+        CompletableFuture<Void> destroyed = cache.destroyAsync(DEFAULT);
+        node.pass(1_000);
+        late.end();
+        node.await(destroyed);
+        assertRefusal("cache-closed", "'c' is closed", assertThrows(CacheClosedException.class, () -> cache.get("k")));
+        Stream.<Executable>of(
+                        () -> cache.getEntry("k"),
+                        () -> cache.getIfLocal("k"),
+                        () -> cache.get("k", key -> ""),
+                        () -> cache.lineState("k"),
+                        () -> cache.listen(event -> {}),
+                        () -> cache.put("k", ""))
+                .forEach(call -> assertThrows(CacheClosedException.class, call));
+        node.sinkron.cache("c", Codec.utf8(), Codec.longs()).put("k", 1L);
+        assertRefusal("cache-mismatch", "is used with", assertThrows(CacheMismatchException.class, this::open));
+    }
+
+    @Test
+    void aWriteThatEmptyingOvertakesGoesIntoTheNewGeneration() {
+        CoherentCache<String, String> cache = open();
+        node.during(Put.class, cache::invalidateAll);
+        cache.put("k", "v");
+        assertEquals(Optional.of("v"), cache.get("k"));
+        assertEquals(2, node.calls(Put.class).size());
+    }
+
+    @Test
+    void aWriteGoesUnguardedAfterThreeRefusalsInOneGeneration() {
+        CoherentCache<String, String> cache = open();
+        IntStream.range(0, 3)
+                .forEach(refusal ->
+                        node.answer(Put.class, new CacheAnswer.Outdated()).once());
+        int before = node.requests(CacheRequest.Guarded.class);
+        cache.put("k", "v");
+        assertEquals(before + 3, node.requests(CacheRequest.Guarded.class));
+        assertEquals(4, node.calls(Put.class).size());
+    }
+
+    @Test
+    void emptyingWhoseStampIsLostHasNoEffect() {
+        CoherentCache<String, String> cache = open();
+        node.loseAnswers(LockCommand.PassTime.class);
+        assertThrows(UnavailableException.class, cache::invalidateAll);
+    }
+
+    // Collecting
+
+    /** Returns how many searches begin within this time. */
+    private int searchesWithin(long millis) {
+        int before = node.calls(ListKeys.class).size();
+        node.pass(millis);
+        return node.calls(ListKeys.class).size() - before;
+    }
+
+    @Test
+    void anEmptiedCacheIsSweptPageByPageAtOnceAndAgainAfterTheWriteBacks() {
+        CoherentCache<String, String> cache = open();
+        assertEquals(1, searchesWithin(10_000));
+        node.answer(Sweep.class, new CacheAnswer.Swept(1, "next")).once();
+        node.answer(Sweep.class, new CacheAnswer.Swept(1, "")).once();
+        cache.invalidateAll();
+        assertEquals(0, searchesWithin(10_000));
+        assertEquals(
+                List.of("", "next", ""),
+                node.calls(Sweep.class).stream().map(Sweep::cursor).toList());
+        assertGaps(node.times(Sweep.class), 5, 2_000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {Sweep.class, Update.class})
+    void twoSearchesFollowAStepOfEmptyingThatFails(Class<?> step) {
+        CoherentCache<String, String> cache = open();
+        node.pass(3_000);
+        node.loseAnswers(step).once();
+        var unused = cache.invalidateAllAsync(DEFAULT);
+        assertEquals(2, searchesWithin(10_000));
+    }
+
+    @Test
+    void searchesReplaceSweepsBeyondSixteenAtATime() {
+        CoherentCache<String, String> cache = open();
+        node.pass(3_000);
+        Rule slow = node.holdCalls(Sweep.class);
+        IntStream.range(0, 18).forEach(i -> cache.invalidateAll());
+        assertEquals(16, node.calls(Sweep.class).size());
+        slow.end();
+        assertEquals(2, searchesWithin(10_000));
+        cache.invalidateAll();
+        assertEquals(33, node.calls(Sweep.class).size());
+    }
+
+    @Test
+    void aSearchRunsAloneAndIsRepeatedAfterAFailure() {
+        CoherentCache<String, String> cache = open();
+        node.answer(ListKeys.class, UNAVAILABLE).once();
+        Rule slow = node.holdCalls(ListKeys.class);
+        assertEquals(2, searchesWithin(5_000));
+        node.loseAnswers(Sweep.class).once();
+        cache.invalidateAll();
+        assertEquals(0, searchesWithin(3_000));
+        slow.end();
+        assertEquals(2, searchesWithin(10_000));
+    }
+
+    @Test
+    void aSearchRemovesTheEntriesOfEarlierGenerationsOnly() {
+        CoherentCache<String, String> cache = open();
+        cache.put("old", "v");
+        node.pass(3_000);
+        node.answer(Sweep.class, UNAVAILABLE).once();
+        cache.invalidateAll();
+        cache.put("new", "v");
+        node.pass(10_000);
+        List<Sweep> sweeps = node.calls(Sweep.class);
+        assertEquals(
+                Set.of(Bytes.utf8("old")),
+                sweeps.stream()
+                        .skip(1)
+                        .map(sweep -> CacheKeys.visible(sweep.from()))
+                        .collect(Collectors.toSet()));
+    }
+
+    // Loading
+
+    @Test
+    void aLoadClaimsItsKeyForItsTimeoutAndTwoSecondsAndLeavesItsFailureThere() {
+        CoherentCache<String, String> cache = open(options -> options.loadTimeout(ofSeconds(7)));
+        LoadFailedException failed = assertThrows(
+                LoadFailedException.class,
+                () -> cache.get("k", key -> {
+                    node.pass(300);
+                    throw new IOException("x".repeat(500));
+                }));
+        assertRefusal("load-failed", "Loading the key k of the cache 'c' failed: java.io.IOException", failed);
+        assertTrue(failed.isRetryable());
+        assertEquals(9_000, node.calls(Claim.class).get(0).claimMillis());
+        assertEquals(
+                200,
+                node.calls(Unclaim.class)
+                        .get(0)
+                        .result()
+                        .orElseThrow()
+                        .failure()
+                        .length());
+        CacheStatistics statistics = cache.statistics();
+        assertEquals(List.of(1L, 1L, 1L), List.of(statistics.misses(), statistics.loads(), statistics.loadFailures()));
+        assertAbout(300, statistics.loadNanos() / 1_000_000);
+        assertEquals(0, node.warnings(""));
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {Claim.class, Fulfil.class})
+    void aValueWithoutRoomReachesItsReaderAndLeavesNoClaim(Class<?> refused) {
+        CoherentCache<String, String> cache =
+                open(options -> options.timeToLive(ofSeconds(50)).loader(key -> "loaded"));
+        node.answer(refused, FULL);
+        CacheEntry<String> entry = cache.getEntry("k").orElseThrow();
+        assertEquals("loaded", entry.value());
+        assertEquals(
+                50_000.0,
+                (double) (entry.expiresAtMillis()
+                        - node.sinkron.cluster().status().clusterTimeMillis()),
+                500);
+        assertEquals(refused == Fulfil.class ? 1 : 0, node.calls(Unclaim.class).size());
+        assertEquals(Optional.empty(), cache.getIfLocal("k"));
+    }
+
+    @Test
+    void aLoadThatEmptyingOvertakesBeforeItsClaimBeginsAgainAndAfterItIsNotKept() {
+        CoherentCache<String, String> cache = open();
+        node.answer(Claim.class, new CacheAnswer.Outdated()).once();
+        assertEquals("kept", cache.get("first", key -> "kept"));
+        assertEquals("old", cache.get("second", key -> {
+            cache.invalidateAll();
+            return "old";
+        }));
+        assertEquals(Optional.empty(), cache.get("second"));
+    }
+
+    @Test
+    void aReaderThatJoinsALoadReadsItsValueItselfBecauseThatMayBeOvertaken() {
+        CoherentCache<String, String> cache = open(options -> options.loader(key -> "loaded"));
+        cache.put("other", "v");
+        Rule claims = node.holdCalls(Claim.class);
+        CompletableFuture<?> first = cache.getAsync("k", DEFAULT);
+        CompletableFuture<Optional<CacheEntry<String>>> joined = cache.getAsync("k", DEFAULT);
+        node.pass(100);
+        assertEquals(1, node.calls(Claim.class).size());
+        cache.put("k", "older");
+        Rule answers = node.holdAnswers(Claim.class);
+        claims.end();
+        answers.awaitUse();
+        cache.put("k", "newer");
+        answers.end();
+        node.await(first);
+        assertEquals("newer", node.await(joined).orElseThrow().value());
+    }
+
+    @Test
+    void aWaiterWhoseWaitEndsAtOncePausesBeforeItClaimsAgain() {
+        CoherentCache<String, String> cache = open();
+        Rule foreign = node.answer(Claim.class, new CacheAnswer.BeingLoaded(Bytes.EMPTY, 1, 700));
+        node.answer(Await.class, new CacheAnswer.Awaited(Bytes.EMPTY, false));
+        CompletableFuture<String> value = node.begin(() -> cache.get("k", key -> "loaded"));
+        node.pass(100);
+        foreign.end();
+        assertEquals("loaded", node.await(value));
+        assertEquals(20, node.calls(Await.class).size(), 2);
+        assertAbout(700, node.timeoutMillis(Await.class));
+    }
+
+    @Test
+    void aLoaderRunsOnTheExecutorIfItsCallerHasGone() {
+        CoherentCache<String, String> cache = open();
+        Thread caller = Thread.currentThread();
+        Rule late = node.holdAnswers(Claim.class);
+        var unused = node.begin(() -> {
+            late.awaitUse();
+            caller.interrupt();
+            return true;
+        });
+        assertThrows(CancelledException.class, () -> cache.get("k", key -> "loaded"));
+        assertTrue(Thread.interrupted());
+        late.end();
+        node.pass(100);
+        assertEquals(Optional.of("loaded"), cache.get("k"));
+    }
+
+    // Writing through
+
+    @Test
+    void aWriterThatTakesTooLongFailsItsCallAndSaysWhetherTheCacheHasTheValue() {
+        CoherentCache<String, String> cache = withWriter(() -> node.pass(3_500));
+        WriterFailedException withdrawn = assertThrows(WriterFailedException.class, () -> cache.put("k", "v"));
+        assertRefusal("writer-failed", "it took longer than PT3S; the cache hasn't got it", withdrawn);
+        assertTrue(withdrawn.isRetryable());
+        assertEquals(Refusal.Effect.UNKNOWN, withdrawn.refusal().effect());
+        node.answer(Update.class, UNAVAILABLE);
+        assertRefusal(
+                "writer-failed",
+                "the cache may still have it",
+                assertThrows(WriterFailedException.class, () -> cache.put("k", "v")));
+        assertEquals(2, cache.statistics().writerFailures());
+    }
+
+    @Test
+    void aStoredWriteWhoseKeyCannotBeSettledIsUnknown() {
+        CoherentCache<String, String> cache = withWriter(() -> {});
+        node.answer(Update.class, UNAVAILABLE);
+        assertRefusal(
+                "outcome-unknown",
+                "The store has the write",
+                assertThrows(IndeterminateException.class, () -> cache.put("k", "v")));
+        assertEquals(List.of("k=v"), stored);
+    }
+
+    @Test
+    void aRemovalThrowsAwaySixteenLoadsAndThenDoesWithoutItsClaim() {
+        CoherentCache<String, String> cache = withWriter(() -> {});
+        Rule loads = node.answer(Claim.class, new CacheAnswer.BeingLoaded(Bytes.EMPTY, 1, 700));
+        assertFalse(cache.remove("k"));
+        assertEquals(17, node.calls(Claim.class).size());
+        assertEquals(5_000, node.calls(Claim.class).get(0).claimMillis());
+        assertEquals(List.of(), node.calls(Unclaim.class));
+        loads.end();
+        cache.remove("k");
+        assertEquals(1, node.calls(Unclaim.class).size());
+        assertEquals(List.of("k=", "k="), stored);
+    }
+
+    @Test
+    void aRemovalThatEmptyingOvertakesClaimsItsKeyInTheNewGeneration() {
+        CoherentCache<String, String> cache = withWriter(() -> {});
+        Rule late = node.holdCalls(Claim.class).once();
+        CompletableFuture<Boolean> removal = cache.removeAsync("k", DEFAULT);
+        late.awaitUse();
+        cache.invalidateAll();
+        late.end();
+        node.await(removal);
+        assertNotEquals(
+                node.calls(Claim.class).get(0).key(),
+                node.calls(Unclaim.class).get(0).key());
+    }
+
+    @Test
+    void onlyAnUpdateWithAnEffectReachesTheWriter() {
+        CoherentCache<String, String> cache = withWriter(() -> {});
+        assertFalse(cache.replace("k", "absent"));
+        long version = cache.put("k", "a");
+        assertEquals(Optional.of("a"), cache.putIfAbsent("k", "present"));
+        assertFalse(cache.removeIfVersion("k", version + 1) || cache.replaceIfVersion("k", version + 1, "other"));
+        assertEquals(Optional.of("ab"), cache.merge("k", "b", String::concat));
+        assertEquals(Optional.empty(), cache.computeIfPresent("k", (key, old) -> null));
+        assertEquals(Optional.empty(), cache.compute("k", (key, old) -> null));
+        assertEquals(List.of("k=a", "k=ab", "k="), stored);
+    }
+
+    // Reading
+
+    @Test
+    void anIdleEntryIsRenewedByOneWriteAtATime() {
+        CoherentCache<String, String> cache = open(options -> options.maxIdle(ofSeconds(10)));
+        long version = cache.put("k", "v");
+        int updates = node.calls(Update.class).size();
+        node.pass(4_000);
+        assertEquals(version, cache.getEntry("k").orElseThrow().version());
+        node.pass(2_000);
+        Rule late = node.holdCalls(Update.class);
+        assertTrue(cache.getIfLocal("k").isPresent());
+        assertEquals(version, cache.getEntry("k").orElseThrow().version());
+        assertEquals(updates + 1, node.calls(Update.class).size());
+        late.end();
+        node.pass(6_000);
+        CacheEntry<String> renewed = cache.getEntry("k").orElseThrow();
+        assertEquals(updates + 2, node.calls(Update.class).size());
+        assertEquals(renewed, cache.getIfLocal("k").orElseThrow());
+        assertEquals(5, cache.statistics().localHits());
+    }
+
+    @Test
+    void aReadWhoseRenewalIsOvertakenKeepsItsOwnVersion() {
+        CoherentCache<String, String> cache = open(options -> options.maxIdle(ofSeconds(10)));
+        long version = cache.put("k", "v");
+        node.pass(6_000);
+        node.during(Update.class, () -> cache.put("k", "later"));
+        CacheEntry<String> read = cache.getEntry("k").orElseThrow();
+        assertEquals(List.of("v", version), List.of(read.value(), read.version()));
+        assertEquals(Optional.of("later"), cache.get("k"));
+    }
+
+    @Test
+    void statisticsCountEachReadOnceAndTheCacheHasRoomForAllItsEntries() {
+        CoherentCache<String, String> cache = open(options -> options.maxEntries(3));
+        cache.putAll(Map.of("a", "1", "b", "2", "c", "3"));
+        assertEquals(Optional.of("1"), cache.get("a"));
+        assertSame(cache.get("a"), cache.get("a"));
+        assertEquals("1", cache.get("a", key -> "unused"));
+        assertEquals(3, cache.getAll(List.of("a", "b", "c")).results().size());
+        assertEquals(new CacheStatistics(7, 7, 0, 0, 0, 0, 0, 0, 0, 3, 0), cache.statistics());
+        assertEquals(
+                List.of(true, true), List.of(cache.lineState("a") != LineState.I, cache.lineState("z") == LineState.I));
+        assertEquals(cache.lineState("a"), cache.lineStates("a").states().get(NodeId.of("n1")));
+        assertEquals(
+                List.of("c"),
+                node.sinkron.cacheLines(Bytes.EMPTY, 1).stream()
+                        .map(CacheLine::cache)
+                        .toList());
+        assertEquals(
+                Map.of("a", true, "z", false),
+                cache.removeAll(List.of("a", "z")).results());
+    }
+
+    @Test
+    void cancellingABulkCallCancelsItsKeysCalls() {
+        CoherentCache<String, String> cache = open();
+        node.holdCalls(Put.class);
+        cache.putAllAsync(Map.of("a", "1"), PutOptions.DEFAULT, DEFAULT).cancel(false);
+        assertTrue(node.wasCancelled(Put.class));
+    }
+
+    @Test
+    void slowFunctionsAreLoggedEverMoreRarely() {
+        CoherentCache<String, String> cache = open();
+        for (int i = 0; i < 4; i++) {
+            cache.compute("k", (key, old) -> {
+                node.pass(1_100);
+                return "v";
+            });
+        }
+        cache.compute("k", (key, old) -> "quick");
+        assertEquals(4, cache.statistics().slowComputes());
+        assertEquals(3, node.warnings("longer than its key is kept"));
+    }
+
+    @Test
+    void aFunctionDoesNotRunForACallThatHasEnded() {
+        CoherentCache<String, String> cache = open();
+        Rule late = node.holdCalls(Update.class);
+        cache.computeAsync("k", (key, old) -> String.valueOf(stored.add("ran")), PutOptions.DEFAULT, DEFAULT)
+                .cancel(false);
+        late.end();
+        node.pass(100);
+        assertEquals(List.of(), stored);
+    }
+
+    @Test
+    void theNodeListensFromACachesFirstListenerToItsLast() {
+        CoherentCache<String, String> cache = open();
+        List<CacheEvent<String>> events = new ArrayList<>();
+        Subscription first = cache.listen(event -> {});
+        Subscription second = cache.listen(events::add);
+        first.close();
+        first.close();
+        node.pass(500);
+        long version = cache.put("k", "v");
+        node.pass(500);
+        assertEquals(List.of(new CacheEvent.Changed<>("k", version, CacheEvent.ChangeKind.CREATED)), events);
+        assertEquals(0, second.lost());
+        cache.close();
+        node.pass(100);
+        assertEquals(
+                List.of(Set.of("c"), Set.of()),
+                node.calls(Listen.class).stream().map(Listen::regions).toList());
+        assertEquals(1, node.calls(Call.RemoveRegion.class).size());
+    }
+}

@@ -1,0 +1,193 @@
+package io.sinkron.transport.inmemory.service;
+
+import static io.sinkron.CallOptions.DEFAULT;
+import static io.sinkron.transport.inmemory.service.InterceptedNode.UNAVAILABLE;
+import static io.sinkron.transport.inmemory.service.InterceptedNode.assertAbout;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.BadRequestException;
+import io.sinkron.Bytes;
+import io.sinkron.CallOptions;
+import io.sinkron.Codec;
+import io.sinkron.CodecException;
+import io.sinkron.IdempotencyMismatchException;
+import io.sinkron.IndeterminateException;
+import io.sinkron.Refusal;
+import io.sinkron.UnavailableException;
+import io.sinkron.machine.queue.QueueRequest.Dequeue;
+import io.sinkron.queue.ClientQueues;
+import io.sinkron.queue.ClientQueues.ClientMessage;
+import io.sinkron.queue.ClientQueues.Settled;
+import io.sinkron.queue.Delivery;
+import io.sinkron.queue.Message;
+import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.MessageState;
+import io.sinkron.queue.QueueService;
+import io.sinkron.queue.QueueSettings;
+import io.sinkron.spi.QueueOp.Ack;
+import io.sinkron.spi.QueueOp.Nack;
+import io.sinkron.transport.inmemory.service.InterceptedNode.Rule;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** What each call of the queue service passes on to the node, and what it makes of the answer. */
+class QueueCallsTest {
+    @RegisterExtension
+    private final InterceptedNode node = new InterceptedNode();
+
+    private final QueueService queues = node.sinkron.queues();
+    private final ClientQueues raw = queues.clientQueues();
+    private final MessageQueue<String> queue = node.sinkron.queue("q", Codec.utf8());
+
+    private List<String> receive() {
+        return node.await(raw.dequeueAsync("q", 1, ofSeconds(1), Duration.ZERO, "", DEFAULT)).stream()
+                .map(ClientMessage::receipt)
+                .toList();
+    }
+
+    @Test
+    void aClientSendsReceivesAndSettlesByReceipts() {
+        Message<Bytes> message = Message.of(Bytes.utf8("body"))
+                .header("h", "v")
+                .priority(7)
+                .group("g")
+                .deduplicationId("d");
+        List<ClientQueues.Stored> stored = node.await(raw.enqueueAsync("q", List.of(message, message), DEFAULT));
+        String id = stored.get(0).id();
+        assertEquals(List.of(new ClientQueues.Stored(id, false), new ClientQueues.Stored(id, true)), stored);
+        ClientMessage first = node.await(raw.dequeueAsync("q", 5, ofSeconds(2), ofSeconds(40), "", DEFAULT))
+                .get(0);
+        assertEquals(
+                List.of(id, message.value(), message.headers(), 7, Optional.of("g"), 1),
+                List.of(first.id(), first.body(), first.headers(), first.priority(), first.group(), first.attempt()));
+        assertAbout(40_000, first.visibleUntilMillis() - first.sentAtMillis());
+        assertAbout(7_000, node.timeoutMillis(Dequeue.class));
+
+        Settled one = new Settled(1, List.of());
+        List<String> receipt = List.of(first.receipt());
+        assertEquals(one, node.await(raw.extendAsync("q", receipt, ofSeconds(5), DEFAULT)));
+        assertEquals(one, node.await(raw.nackAsync("q", receipt, Duration.ZERO, false, "", DEFAULT)));
+        assertEquals(new Settled(0, receipt), node.await(raw.ackAsync("q", receipt, DEFAULT)));
+        assertEquals(one, node.await(raw.returnUnhandledAsync("q", receive(), DEFAULT)));
+        node.await(raw.giveBackAsync("q", receive(), DEFAULT));
+        QueueService.MessagePage page = node.await(queues.peekAsync("q", MessageState.READY, "", 5, DEFAULT));
+        assertEquals(
+                List.of(1, 1, ""),
+                List.of(page.messages().get(0).attempt(), page.messages().get(0).failures(), page.next()));
+        assertEquals(one, node.await(raw.ackAgainAsync("q", receive(), DEFAULT)));
+    }
+
+    @Test
+    void anIdempotencyKeyTellsMessagesApartByEachOfTheirParts() {
+        CallOptions once = DEFAULT.idempotent("k");
+        Message<String> message = Message.of("a");
+        String id = node.await(queue.sendAsync(message, once));
+        assertEquals(List.of(id), node.await(queue.sendAllAsync(List.of(message), once)));
+        Stream.of(
+                        Message.of("b"),
+                        message.header("h", ""),
+                        message.priority(1),
+                        message.delay(ofSeconds(1)),
+                        message.timeToLive(ofSeconds(1)),
+                        message.deduplicationId("d"),
+                        message.group("g"))
+                .forEach(other -> node.failure(IdempotencyMismatchException.class, queue.sendAsync(other, once)));
+    }
+
+    @Test
+    void aDeliveryTellsWhetherEachOfItsCallsHadAnEffect() {
+        long sentMillis = node.sinkron.cluster().status().clusterTimeMillis();
+        String id = queue.send(Message.of("a").priority(2).group("g"));
+        Delivery<String> first = queue.receive(1, Duration.ZERO).get(0);
+        assertEquals(
+                List.of(2, Optional.of("g"), 0, false),
+                List.of(first.priority(), first.group(), first.failures(), first.isRedelivered()));
+        assertEquals((double) sentMillis, (double) first.sentAt().toEpochMilli(), 1_000);
+        assertEquals("message " + id + " of the queue 'q', attempt 1", first.toString());
+        assertTrue(first.extend(ofSeconds(5)) && first.retry(Duration.ZERO));
+        assertFalse(first.extend(ofSeconds(5)) || first.retry(Duration.ZERO) || first.reject("") || first.ack());
+        Delivery<String> second = queue.receive(1, ofSeconds(1)).get(0);
+        assertEquals(List.of(1, true), List.of(second.failures(), second.isRedelivered()));
+        assertTrue(second.reject("no"));
+    }
+
+    @Test
+    void onlyAnAcknowledgementAfterAnUnansweredOneIsARepetition() {
+        queue.send("a");
+        Delivery<String> delivery = queue.receive(1, Duration.ZERO).get(0);
+        node.answer(Nack.class, UNAVAILABLE);
+        assertThrows(UnavailableException.class, () -> delivery.retry(Duration.ZERO));
+        node.loseAnswers(Ack.class).once();
+        assertThrows(IndeterminateException.class, delivery::ack);
+        delivery.ack();
+        delivery.ack();
+        assertEquals(
+                List.of(false, true, false),
+                node.calls(Ack.class).stream().map(Ack::isRepeated).toList());
+    }
+
+    @Test
+    void aCancelledReceiveGivesBackWhatItStillGets() {
+        queue.send("a");
+        for (int round = 0; round < 2; round++) {
+            Rule late = node.holdAnswers(Dequeue.class);
+            CompletableFuture<?> receive = round == 0
+                    ? queue.receiveAsync(1, Duration.ZERO, DEFAULT)
+                    : raw.dequeueAsync("q", 1, Duration.ZERO, Duration.ZERO, "", DEFAULT);
+            late.awaitUse();
+            receive.cancel(false);
+            late.end();
+            node.pass(100);
+            assertEquals(1, queue.stats().ready());
+        }
+    }
+
+    @Test
+    void anAdministratorListsPausesPurgesAndDrops() {
+        QueueSettings settings = QueueSettings.defaults().maxLength(9);
+        assertEquals(settings, queues.configure("a", settings));
+        queue.sendAll(List.of(Message.of("x"), Message.of("y"), Message.of("z").delay(ofMinutes(1))));
+        QueueService.QueuePage first = queues.queues("", 1);
+        assertEquals(
+                List.of("a", "a", 1),
+                List.of(
+                        first.queues().get(0).queue(),
+                        first.next(),
+                        first.queues().size()));
+        QueueService.QueuePage second = queues.queues(first.next(), 1);
+        assertEquals(List.of(1L, ""), List.of(second.queues().get(0).stats().delayed(), second.next()));
+        queues.pause("q");
+        assertTrue(queues.status("q").stats().isPaused());
+        queues.resume("q");
+        assertFalse(queues.status("q").stats().isPaused());
+        assertEquals(3, queues.purge("q"));
+        queues.drop("q");
+        assertEquals(1, queues.queues("", 10).queues().size());
+        assertEquals(List.of("q", "queue 'q'"), List.of(queue.name(), queue.toString()));
+        node.failure(BadRequestException.class, queues.queuesAsync("", 10_001, DEFAULT));
+        node.failure(BadRequestException.class, queues.queuesAsync("\ud800", 1, DEFAULT));
+        node.failure(BadRequestException.class, queues.peekAsync("q", MessageState.READY, "no place", 1, DEFAULT));
+        node.failure(BadRequestException.class, queues.redriveAsync("q", "a", List.of(), DEFAULT));
+    }
+
+    @Test
+    void aCodecsFailureNamesTheCodecAndTheMessage() {
+        String id = queue.send("no long");
+        Delivery<Long> delivery =
+                node.sinkron.queue("q", Codec.longs()).receive(1, Duration.ZERO).get(0);
+        Refusal refusal = assertThrows(CodecException.class, delivery::value).refusal();
+        assertEquals("codec-failed", refusal.code());
+        assertTrue(
+                refusal.detail().contains("'" + Codec.longs().id() + "' of the queue 'q' failed on the message " + id));
+    }
+}
