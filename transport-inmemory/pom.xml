@@ -16,6 +16,7 @@
 
   <properties>
     <test.compiler.level.slow>4</test.compiler.level.slow>
+    <pitest.version>1.30.2</pitest.version>
   </properties>
 
   <dependencies>
@@ -59,6 +60,30 @@
       <groupId>io.sinkron</groupId>
       <artifactId>sinkron-transport-netty</artifactId>
       <scope>test</scope>
+    </dependency>
+    <!-- MutationTest: PIT's mutators and filters. -->
+    <dependency>
+      <groupId>org.pitest</groupId>
+      <artifactId>pitest</artifactId>
+      <version>${pitest.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.pitest</groupId>
+      <artifactId>pitest-entry</artifactId>
+      <version>${pitest.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <!-- It would bring PIT's own tests, and what its HTML report needs. -->
+        <exclusion>
+          <groupId>org.pitest</groupId>
+          <artifactId>pitest</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.apache.commons</groupId>
+          <artifactId>commons-text</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>

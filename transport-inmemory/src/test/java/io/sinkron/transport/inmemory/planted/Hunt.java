@@ -1,6 +1,5 @@
 package io.sinkron.transport.inmemory.planted;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -8,7 +7,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
-import java.util.stream.Stream;
 import org.junit.platform.commons.support.ReflectionSupport;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
@@ -49,13 +47,8 @@ final class Hunt {
 
     private static Optional<String> hunt(String id, String directories, List<String> steps)
             throws IOException, ReflectiveOperationException {
-        List<Path> places = Stream.of(
-                        (directories + File.pathSeparator + HuntProcess.classPath()).split(File.pathSeparator))
-                .filter(place -> !place.isEmpty())
-                .map(Path::of)
-                .toList();
         ClassLoader before = Thread.currentThread().getContextClassLoader();
-        try (BugLoader loader = new BugLoader(places)) {
+        try (BugLoader loader = new BugLoader(HuntProcess.places(directories))) {
             Thread.currentThread().setContextClassLoader(loader);
             for (String step : steps) {
                 String[] words = step.split(":");

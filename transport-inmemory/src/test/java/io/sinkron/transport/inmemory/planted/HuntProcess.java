@@ -52,6 +52,14 @@ final class HuntProcess {
                 + project().resolve("core/target/test-classes");
     }
 
+    /** Returns the entries of a class path, and after them those of {@link #classPath}. */
+    static List<Path> places(String first) {
+        return Stream.of((first + File.pathSeparator + classPath()).split(File.pathSeparator))
+                .filter(place -> !place.isEmpty())
+                .map(Path::of)
+                .toList();
+    }
+
     /** One argument of {@link Hunt}. */
     static String hunt(String id, List<Path> classes, List<String> steps) {
         String places = classes.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));

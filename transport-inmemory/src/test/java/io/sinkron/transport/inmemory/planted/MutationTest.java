@@ -1,0 +1,258 @@
+package io.sinkron.transport.inmemory.planted;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.Effort;
+import io.sinkron.transport.inmemory.planted.MutantRunner.Run;
+import io.sinkron.transport.inmemory.planted.MutantRunner.Verdict;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.platform.engine.discovery.ClassNameFilter;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.engine.support.descriptor.MethodSource;
+import org.junit.platform.launcher.TagFilter;
+import org.junit.platform.launcher.TestPlan;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.pitest.mutationtest.engine.MutationDetails;
+
+/**
+ * Measures the tests of the code between the API and the machines: which share of a seeded sample of mutants do they
+ * kill? {@code docs/contributing.md} describes the method. PIT's own runner draws no sample, and bounds no mutant's time.
+ */
+@Tag("long")
+class MutationTest {
+    private static final List<String> MUTATED = List.of(
+            "io.sinkron.service.*", "io.sinkron.runtime.*", "io.sinkron.node.client.*", "io.sinkron.node.relay.*");
+
+    /** The tests of core and of this module, without those that run none of that code, and the simulations of many seeds. */
+    private static final String TESTS = "io\\.sinkron\\.(?!machine|wal|wire|spi|Architecture|.*\\.(planted|check|Log|"
+            + "SimulationTest|Transfers|Determinism|CacheMix|StalledNodes|LeaseReads|RollingRestart|Applications)).*(Test|Properties)";
+
+    /** Three seeds of whole applications. They follow a mutant's other tests, beyond the bounds. */
+    private static final String LAST_TEST =
+            "[engine:junit-jupiter]/[class:io.sinkron.transport.inmemory.promise.ApplicationsTest]"
+                    + "/[method:aFewSeedsKeepAllPromises()]";
+
+    private static final int SAMPLE = Integer.getInteger("sinkron.mutants", 200);
+    private static final int FLOOR_PERCENT = 70;
+    private static final int JVMS = 2;
+
+    /** What the tests of one mutant may take together, by their times without it. */
+    private static final long MAX_CPU_MILLIS = 6_000;
+
+    private static final long MAX_WALL_MILLIS = 30_000;
+
+    private final Path directory = Path.of("target", "mutants").toAbsolutePath();
+
+    /** A test method, and its run on the unmutated code. */
+    private record Covering(String id, String name, Run run) {
+        /** Returns a number that is small for a quick test that reaches little, or that is named for the mutant's topic. */
+        double rank(MutationDetails mutant) {
+            String type = mutant.getFilename().replace(".java", "");
+            String topic =
+                    mutant.getClassName().getPackage().getNameWithoutPackage().asJavaName();
+            boolean isOnTopic = name.toLowerCase(Locale.ROOT).contains(topic.equals("relay") ? "client" : topic);
+            return (10 + run.cpuMillis() + run.wallMillis() / 5.0)
+                    * Math.sqrt(run.reached().size())
+                    / (name.contains("." + type) ? 100 : isOnTopic ? 10 : 1);
+        }
+    }
+
+    private interface Job<T> {
+        T run(MutantRunner runner, int number) throws IOException;
+    }
+
+    @Test
+    void theTestsKillMostMutants() throws Exception {
+        Mutants mutants = new Mutants(HuntProcess.project().resolve("core/target/classes"), MUTATED);
+        List<MutationDetails> sample = mutants.sample(SAMPLE, Effort.firstSeed());
+        Path probes = Files.createTempDirectory(Files.createDirectories(directory), "probes");
+        mutants.writeProbes(sample, probes);
+        MutantRunner.prepare(directory, probes);
+        List<Path> files = new ArrayList<>();
+        for (MutationDetails mutant : sample) {
+            files.add(mutants.write(mutant, directory.resolve(Effort.firstSeed() + "-" + files.size())));
+        }
+        List<Covering> tests = coveringTests();
+        Covering last = lastTest();
+        List<String> lines = inParallel(sample.size(), (runner, number) -> {
+            MutationDetails mutant = sample.get(number);
+            List<Covering> covering = withinBounds(tests.stream()
+                    .filter(test -> test.run().reached().contains(number))
+                    .sorted(Comparator.comparingDouble(test -> test.rank(mutant)))
+                    .toList());
+            if (last.run().reached().contains(number)) {
+                covering.add(last);
+            }
+            List<String> swap = List.of(
+                    mutant.getClassName().asJavaName(), files.get(number).toString());
+            String line = "%s | %d | %s:%d %s | %s"
+                    .formatted(
+                            fate(runner, swap, covering),
+                            number,
+                            mutant.getFilename(),
+                            mutant.getLineNumber(),
+                            mutant.getMethod(),
+                            mutant.getDescription());
+            System.out.println(line);
+            return line;
+        });
+        Path report = Files.write(
+                directory.resolve("mutants.txt"), lines.stream().sorted().toList());
+        long killed = lines.stream().filter(line -> line.startsWith("killed")).count();
+        String share = "%d of %d mutants killed, drawn from %d with -Dsinkron.first.seed=%d; see %s"
+                .formatted(killed, sample.size(), mutants.count(), Effort.firstSeed(), report);
+        System.out.println(share);
+        assertTrue(killed * 100 >= (long) FLOOR_PERCENT * sample.size(), share);
+    }
+
+    /** Runs each test method on the unmutated code, and returns those that pass within the bounds. */
+    private List<Covering> coveringTests() throws Exception {
+        TestPlan plan = discover();
+        List<Covering> all = plan.getRoots().stream()
+                .flatMap(root -> plan.getDescendants(root).stream())
+                .map(test -> test.getSource().orElse(null) instanceof MethodSource method
+                        ? new Covering(test.getUniqueId(), method.getClassName() + "#" + method.getMethodName(), null)
+                        : null)
+                .filter(Objects::nonNull)
+                .toList();
+        return inParallel(all.size(), (runner, number) -> {
+                    Covering test = all.get(number);
+                    Run run = runner.run(test.id(), MAX_CPU_MILLIS, MAX_WALL_MILLIS, List.of());
+                    System.out.printf(
+                            "%s in %d ms, %d ms of processor: %s%n",
+                            run.verdict(), run.wallMillis(), run.cpuMillis(), test.name());
+                    if (run.verdict() != Verdict.PASSED) {
+                        runner.close();
+                    }
+                    return new Covering(test.id(), test.name(), run);
+                })
+                .stream()
+                .filter(test -> test.run().verdict() == Verdict.PASSED)
+                .toList();
+    }
+
+    private static TestPlan discover() throws IOException {
+        Path ofCore = HuntProcess.project().resolve("core/target/test-classes");
+        Path ofThisModule = HuntProcess.project().resolve("transport-inmemory/target/test-classes");
+        ClassLoader before = Thread.currentThread().getContextClassLoader();
+        try (BugLoader loader = new BugLoader(HuntProcess.places(""))) {
+            Thread.currentThread().setContextClassLoader(loader);
+            return LauncherFactory.create()
+                    .discover(LauncherDiscoveryRequestBuilder.request()
+                            .selectors(DiscoverySelectors.selectClasspathRoots(Set.of(ofCore, ofThisModule)))
+                            .filters(ClassNameFilter.includeClassNamePatterns(TESTS), TagFilter.excludeTags("long"))
+                            .build());
+        } finally {
+            Thread.currentThread().setContextClassLoader(before);
+        }
+    }
+
+    private Covering lastTest() throws IOException {
+        try (MutantRunner runner = new MutantRunner(directory)) {
+            Run run = runner.run(LAST_TEST, 10 * MAX_CPU_MILLIS, 10 * MAX_WALL_MILLIS, List.of());
+            assertEquals(Verdict.PASSED, run.verdict(), LAST_TEST);
+            return new Covering(LAST_TEST, "ApplicationsTest", run);
+        }
+    }
+
+    private static List<Covering> withinBounds(List<Covering> tests) {
+        List<Covering> chosen = new ArrayList<>();
+        long cpuMillis = 0;
+        long wallMillis = 0;
+        for (Covering test : tests) {
+            if (cpuMillis + test.run().cpuMillis() <= MAX_CPU_MILLIS
+                    && wallMillis + test.run().wallMillis() <= MAX_WALL_MILLIS) {
+                cpuMillis += test.run().cpuMillis();
+                wallMillis += test.run().wallMillis();
+                chosen.add(test);
+            }
+        }
+        return chosen;
+    }
+
+    private static String fate(MutantRunner runner, List<String> mutant, List<Covering> covering) throws IOException {
+        for (Covering test : covering) {
+            Verdict verdict = confirmedVerdict(runner, mutant, test);
+            if (verdict != Verdict.PASSED) {
+                return "killed | " + test.name().replaceAll(".*\\.", "") + " " + verdict;
+            }
+        }
+        return "survived | " + covering.size() + " tests";
+    }
+
+    /** A failure counts if the test then passes without the mutant, and fails with it again. So a busy machine kills nothing. */
+    private static Verdict confirmedVerdict(MutantRunner runner, List<String> mutant, Covering test)
+            throws IOException {
+        Verdict first = runWith(runner, mutant, test.id(), test.run());
+        if (first == Verdict.PASSED) {
+            return first;
+        }
+        Run control = control(runner, test);
+        if (control.verdict() != Verdict.PASSED) {
+            runner.close(); // the mutant may have left damage in static fields
+            control = control(runner, test);
+        }
+        Verdict second =
+                control.verdict() == Verdict.PASSED ? runWith(runner, mutant, test.id(), control) : Verdict.PASSED;
+        if (first == Verdict.TIMED_OUT || second == Verdict.TIMED_OUT) {
+            runner.close(); // a thread may still spin
+        }
+        return second;
+    }
+
+    private static Run control(MutantRunner runner, Covering test) throws IOException {
+        return runner.run(
+                test.id(),
+                test.run().cpuMillis() + MAX_CPU_MILLIS,
+                test.run().wallMillis() + MAX_WALL_MILLIS,
+                List.of());
+    }
+
+    private static Verdict runWith(MutantRunner runner, List<String> mutant, String test, Run usual)
+            throws IOException {
+        return runner.run(test, 2 * usual.cpuMillis() + 3_000, 3 * usual.wallMillis() + 4_000, mutant)
+                .verdict();
+    }
+
+    private <T> List<T> inParallel(int count, Job<T> job) throws Exception {
+        AtomicReferenceArray<T> results = new AtomicReferenceArray<>(count);
+        AtomicInteger next = new AtomicInteger();
+        Callable<Void> worker = () -> {
+            try (MutantRunner runner = new MutantRunner(directory)) {
+                for (int number = next.getAndIncrement(); number < count; number = next.getAndIncrement()) {
+                    results.set(number, job.run(runner, number));
+                }
+            }
+            return null;
+        };
+        ExecutorService threads = Executors.newFixedThreadPool(JVMS);
+        try {
+            for (Future<Void> end : threads.invokeAll(Collections.nCopies(JVMS, worker))) {
+                end.get();
+            }
+        } finally {
+            threads.shutdownNow();
+        }
+        return IntStream.range(0, count).mapToObj(results::get).toList();
+    }
+}
