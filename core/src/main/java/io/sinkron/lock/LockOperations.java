@@ -147,6 +147,7 @@ public interface LockOperations {
      *     {@link #runOnce(LockRequest, long, Consumer)} waits instead.
      * <li>If the call fails with a {@link SinkronException} before the job has begun, even with an unknown outcome, its
      *     tick is given back as soon as this node reaches the cluster. Repeat the call: others may have got false.
+     *     If this process exits instead, the tick may be lost. {@link #runUntilDone} loses none.
      * </ul>
      *
      * <p>The cluster keeps the last tick of each name until it is {@linkplain LockAdministration#forgetTick deleted}.
@@ -190,6 +191,34 @@ public interface LockOperations {
      */
     default boolean runOnce(LockRequest request, long tick, Consumer<? super LockHandle> job) {
         throw new UnsupportedOperationException("runOnce");
+    }
+
+    /**
+     * Runs a job for a tick of a schedule until one caller has finished it. The tick counts only when the job has
+     * returned. If the job throws, loses its lock, or its process dies, the next caller that waits runs it.
+     *
+     * <pre>{@code
+     * LockRequest request = LockRequest.exclusive("invoices").maxWait(Duration.ofMinutes(10));
+     * node.locks().runUntilDone(request, day, lock -> writeMissingInvoices(day));
+     * }</pre>
+     *
+     * <p>So the job may run more than once, and must be repeatable; {@link #runOnce(LockRequest, long, Consumer)} runs a
+     * job once at most. Each call runs it once at most: if all callers have failed, call again. Both methods share a
+     * name's last tick, so a tick is not run once a later one counts. Needs feature level 3.
+     *
+     * @param request an exclusive lock, and how long to wait for it, which should cover the attempts of the other
+     *     callers; never re-entrant
+     * @param tick any number that grows with the schedule
+     * @param job runs on the calling thread; gets the lock for its fencing token, and must not close it; its exceptions
+     *     reach the caller
+     * @return true if this call has finished the job; false if this tick or a later one counts already
+     * @throws LockTimeoutException if others held the lock for all of the wait
+     * @throws NotHolderException if the lock was lost before the job returned; the tick doesn't count
+     * @throws io.sinkron.IndeterminateException if the cluster doesn't answer. If the job has returned, this node keeps
+     *     reporting that until it loses the lock
+     */
+    default boolean runUntilDone(LockRequest request, long tick, Consumer<? super LockHandle> job) {
+        throw new UnsupportedOperationException("runUntilDone");
     }
 
     /**

@@ -93,6 +93,7 @@ public final class LockWire {
     private static final int PASS_TIME = 30;
     private static final int FORGET_TICK = 31;
     private static final int READ_TICKS = 32;
+    private static final int FINISH_TICK = 33;
 
     private LockWire() {}
 
@@ -163,6 +164,11 @@ public final class LockWire {
             out.u8(READ_LOCKS).text(c.prefix()).text(c.after()).signed(c.limit());
         } else if (command instanceof LockCommand.ForgetTick c) {
             out.u8(FORGET_TICK).text(c.lock());
+        } else if (command instanceof LockCommand.FinishTick c) {
+            LockAnswerWire.owner(out.u8(FINISH_TICK), c.owner())
+                    .text(c.lock())
+                    .signed(c.token())
+                    .signed(c.tick());
         } else if (command instanceof LockCommand.ReadTicks c) {
             out.u8(READ_TICKS).text(c.prefix()).text(c.after()).signed(c.limit());
         } else if (command instanceof ReadGraph) {
@@ -209,6 +215,8 @@ public final class LockWire {
             case READ_LOCK -> new ReadLock(in.text());
             case READ_LOCKS -> new ReadLocks(in.text(), in.text(), int32(in));
             case FORGET_TICK -> new LockCommand.ForgetTick(in.text());
+            case FINISH_TICK ->
+                new LockCommand.FinishTick(LockAnswerWire.owner(in), in.text(), in.signed(), in.signed());
             case READ_TICKS -> new LockCommand.ReadTicks(in.text(), in.text(), int32(in));
             case READ_GRAPH -> new ReadGraph();
             case READ_SESSIONS -> new ReadSessions(in.text());
@@ -488,6 +496,9 @@ public final class LockWire {
         /** Added to the permits of terms that have a tick. Feature level 1 refuses so great a number. */
         private static final long HAS_TICK = 1L << Integer.SIZE - 1;
 
+        /** Added once more if the tick counts only when its job is done. Feature level 3. */
+        private static final long UNTIL_DONE = HAS_TICK;
+
         private LockSnapshotWire() {}
 
         /** Writes the type and the record. */
@@ -563,19 +574,22 @@ public final class LockWire {
         }
 
         static void terms(WireWriter out, Terms terms) {
-            out.varint(terms.permits() + (terms.tick().isPresent() ? HAS_TICK : 0));
+            out.varint(terms.permits()
+                    + (terms.tick().isPresent() ? HAS_TICK : 0)
+                    + (terms.isUntilDone() ? UNTIL_DONE : 0));
             out.varint(terms.leastMillis()).varint(terms.upgradeOf());
             terms.tick().ifPresent(out::signed);
         }
 
         static Terms terms(WireReader in) throws MalformedMessageException {
-            long permits = in.varint("permits", 0, HAS_TICK + Integer.MAX_VALUE);
+            long permits = in.varint("permits", 0, HAS_TICK + UNTIL_DONE + Integer.MAX_VALUE);
             long leastMillis = in.varint();
             long upgradeOf = in.varint();
             OptionalLong tick = permits >= HAS_TICK ? OptionalLong.of(in.signed()) : OptionalLong.empty();
             return permits == 0 && leastMillis == 0 && upgradeOf == 0
                     ? Terms.USUAL
-                    : new Terms((int) (permits % HAS_TICK), leastMillis, upgradeOf, tick);
+                    : new Terms(
+                            (int) (permits % HAS_TICK), leastMillis, upgradeOf, tick, permits >= HAS_TICK + UNTIL_DONE);
         }
 
         private static void session(WireWriter out, SessionImage image) {

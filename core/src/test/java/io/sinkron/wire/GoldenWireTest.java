@@ -47,6 +47,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -123,6 +124,9 @@ class GoldenWireTest {
                 Arrays.stream(Setting.values())
                         .map(setting -> new ChangeSetting(setting, setting.initial()))
                         .toArray());
+        List<Object> terms = all(LockCommand.Terms.class);
+        terms.add(new LockCommand.Terms(0, 1, 0, OptionalLong.of(2), true));
+        samples.with(LockCommand.Terms.class, terms.toArray());
         Golden golden = new Golden("commands");
         for (Object body : all(ClusterCommand.class, LockCommand.class, QueueCommand.class, MemoryCommand.class)) {
             Command command = new Command(new CommandId(N1, 2, 3), 1, (CommandBody) body);

@@ -200,6 +200,7 @@ class LockWireProperties {
                     new LockCommand.ReadLock(text()),
                     new LockCommand.ReadLocks(text(), text(), random.nextInt()),
                     new LockCommand.ForgetTick(text()),
+                    new LockCommand.FinishTick(owner(), text(), number(), -number()),
                     new LockCommand.ReadTicks(text(), text(), random.nextInt()),
                     new LockCommand.ReadGraph(),
                     new LockCommand.ReadSessions(text()));

@@ -135,6 +135,9 @@ public final class ClientRules {
             session(close.session());
         } else if (command instanceof LockCommand.ForceRelease force) {
             Arguments.name("name", force.lock());
+        } else if (command instanceof LockCommand.FinishTick finish) {
+            checkOwner(finish.owner(), Optional.empty());
+            Arguments.name("name", finish.lock());
         } else if (command instanceof LockCommand.ForgetTick forget) {
             Arguments.name("name", forget.lock());
         } else if (!(command instanceof LockCommand.PassTime

@@ -97,10 +97,23 @@ public sealed interface LockCommand extends CommandBody {
      *     ordinary acquire
      * @param tick grants the lock only if this is above the tick of every earlier such grant, and never re-entrantly;
      *     feature level 2
+     * @param isUntilDone whether the grant leaves its tick unused until {@link FinishTick}; feature level 3
      */
-    record Terms(int permits, long leastMillis, long upgradeOf, OptionalLong tick) {
+    record Terms(int permits, long leastMillis, long upgradeOf, OptionalLong tick, boolean isUntilDone) {
         /** The usual terms: no limit of holders, no minimum time, no upgrade. */
         public static final Terms USUAL = new Terms(0, 0, 0);
+
+        /** Rejects terms that can't be done. */
+        public Terms {
+            if (isUntilDone && tick.isEmpty()) {
+                throw new IllegalArgumentException("isUntilDone needs a tick");
+            }
+        }
+
+        /** Creates terms whose grant uses their tick. */
+        public Terms(int permits, long leastMillis, long upgradeOf, OptionalLong tick) {
+            this(permits, leastMillis, upgradeOf, tick, false);
+        }
 
         /** Creates terms without a tick. */
         public Terms(int permits, long leastMillis, long upgradeOf) {
@@ -158,6 +171,12 @@ public sealed interface LockCommand extends CommandBody {
 
     /** Releases every hold on a lock, on behalf of an administrator. Waiters stay and are granted. */
     record ForceRelease(String lock) implements LockCommand {}
+
+    /**
+     * Makes a tick the last one of its lock, because its job has returned, and ends the waits for it. Refused if the
+     * job has lost its hold, unless the tick is past. Feature level 3.
+     */
+    record FinishTick(LockOwner owner, String lock, long token, long tick) implements LockCommand {}
 
     /** Deletes the last tick of a lock, and is answered with it. Feature level 2. */
     record ForgetTick(String lock) implements LockCommand {}

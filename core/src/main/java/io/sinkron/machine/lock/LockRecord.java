@@ -43,7 +43,7 @@ public sealed interface LockRecord extends ImageRecord {
     /**
      * The last tick of a lock. Feature level 2.
      *
-     * @param grant the acquire that was granted for it; empty if the tick was restored by a give-back
+     * @param grant the acquire that was granted for it; empty if the tick was restored, or its job has finished
      * @param before the tick to restore if that grant is given back unused
      */
     record OfTick(LastTick last, Optional<CommandId> grant, Optional<LastTick> before) implements LockRecord {}

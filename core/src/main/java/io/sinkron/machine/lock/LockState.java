@@ -377,9 +377,11 @@ final class LockState {
         }
     }
 
-    /** Notes the tick of a request that has been granted, if it names one. */
+    /** Notes the tick of a request that has been granted, if its grant uses one. */
     void tickGranted(Lock lock, LockCommand.Terms terms, CommandId grant) {
-        terms.tick().ifPresent(tick -> ticks.granted(new LastTick(lock.name, tick, stampMillis), grant));
+        if (!terms.isUntilDone()) {
+            terms.tick().ifPresent(tick -> ticks.granted(new LastTick(lock.name, tick, stampMillis), grant));
+        }
     }
 
     /** Sets a minimum hold time: no other owner gets the lock until then, even if it is released earlier. */

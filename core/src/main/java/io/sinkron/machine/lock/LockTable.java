@@ -70,6 +70,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.TreeMap;
@@ -163,6 +164,8 @@ public final class LockTable {
         } else if (command instanceof LockCommand.ForgetTick forget) {
             state.answer(
                     id, new Ticks(state.ticks.forget(forget.lock()).stream().toList(), ""));
+        } else if (command instanceof LockCommand.FinishTick finish) {
+            finishTick(id, finish);
         } else if (command instanceof PassTime) {
             state.answer(id, new Done());
         } else {
@@ -509,6 +512,19 @@ public final class LockTable {
             return new TooMany("maxLocks", state.limits.maxLocks());
         }
         return state.dataFullAt > 0 ? new Refusal.StateFull(state.dataFullAt) : null;
+    }
+
+    private void finishTick(CommandId id, LockCommand.FinishTick finish) {
+        if (state.ticks.isPast(finish.lock(), OptionalLong.of(finish.tick()))) {
+            state.answer(id, new Done());
+            return;
+        }
+        Hold hold = heldBy(id, finish.owner(), finish.lock(), finish.token(), Optional.empty());
+        if (hold != null) {
+            state.ticks.finished(new LastTick(finish.lock(), finish.tick(), state.stampMillis));
+            state.answer(id, new Done());
+            waits.refusePastTicks(hold.lock);
+        }
     }
 
     private void acquireAll(CommandId id, AcquireAll acquire) {

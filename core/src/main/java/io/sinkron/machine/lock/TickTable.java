@@ -66,6 +66,12 @@ final class TickTable {
         add(new OfTick(tick, Optional.of(grant), forget(tick.name())));
     }
 
+    /** Notes that the job of a later tick has returned. Nothing gives such a tick back. */
+    void finished(LastTick tick) {
+        forget(tick.name());
+        add(new OfTick(tick, Optional.empty(), Optional.empty()));
+    }
+
     /** Restores the tick before a grant whose job never began, unless a later tick has begun since. */
     void giveBack(CommandId grant) {
         Entry entry = byGrant.get(grant);

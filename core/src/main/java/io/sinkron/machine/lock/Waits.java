@@ -322,8 +322,11 @@ final class Waits {
         }
     }
 
-    /** Ends the waits whose ticks a grant has made past, so that no waiting request has such a tick. */
-    private void refusePastTicks(Lock lock) {
+    /** Ends the waits whose ticks have become past, so that no waiting request has such a tick. */
+    void refusePastTicks(Lock lock) {
+        if (lock.queue == null) {
+            return;
+        }
         List<Request> past = new ArrayList<>();
         for (Wait wait = lock.queue.waiting.first; wait != null; wait = wait.next) {
             if (state.ticks.isPast(lock.name, wait.request.terms.tick())) {

@@ -1,12 +1,16 @@
 package io.sinkron.service.lock;
 
 import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockOwner;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 
 /** A handle as the library sees it. */
 @NullMarked
 interface Grant extends LockHandle {
+    /** Returns the owner of the hold at the cluster. */
+    LockOwner owner();
+
     /** Gives the lock back as if it had never been granted. */
     void revoke();
 

@@ -7,6 +7,7 @@ import io.sinkron.SinkronException;
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockOwner;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.SessionExpiredException;
 import io.sinkron.machine.lock.LockAnswer;
@@ -247,8 +248,10 @@ public final class KeptSession {
     void acquire(Operation<Grant> operation, Wanted wanted, Consumer<RuntimeException> onRefusal) {
         // The answer that opened this session has brought the cluster's level.
         int level = calls.port().status().level();
-        if (wanted.tick().isPresent() && level < FeatureLevel.V2) {
-            onRefusal.accept(Refusals.exception(FeatureLevel.tooLow("runOnce", FeatureLevel.V2, level)));
+        int needed = wanted.isUntilDone() ? FeatureLevel.V3 : FeatureLevel.V2;
+        if (wanted.tick().isPresent() && level < needed) {
+            String call = wanted.isUntilDone() ? "runUntilDone" : "runOnce";
+            onRefusal.accept(Refusals.exception(FeatureLevel.tooLow(call, needed, level)));
             return;
         }
         objection(wanted)
@@ -407,6 +410,11 @@ public final class KeptSession {
         @Override
         public String name() {
             return granted.stream().map(Granted::lock).collect(Collectors.joining(", "));
+        }
+
+        @Override
+        public LockOwner owner() {
+            return granted.get(0).owner();
         }
 
         @Override

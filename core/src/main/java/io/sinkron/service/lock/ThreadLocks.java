@@ -98,7 +98,35 @@ abstract class ThreadLocks implements LockOperations {
     @Override
     public boolean runOnce(LockRequest request, long tick, Consumer<? super LockHandle> job) {
         Objects.requireNonNull(job, "job");
-        Wanted wanted = Wanted.once(request, tick).ownedBy(thread()).labelled(calls);
+        Optional<Grant> granted = lockForTick(request, tick, false);
+        granted.ifPresent(lock -> {
+            try (lock) {
+                job.accept(lock);
+            }
+        });
+        return granted.isPresent();
+    }
+
+    @Override
+    public boolean runUntilDone(LockRequest request, long tick, Consumer<? super LockHandle> job) {
+        Objects.requireNonNull(job, "job");
+        Optional<Grant> granted = lockForTick(request, tick, true);
+        granted.ifPresent(lock -> {
+            try {
+                job.accept(lock);
+            } catch (Throwable failed) {
+                lock.close();
+                throw failed;
+            }
+            new FinishedTick(calls, lock, tick).count();
+        });
+        return granted.isPresent();
+    }
+
+    /** Takes the lock of a job; empty if its tick is past. */
+    private Optional<Grant> lockForTick(LockRequest request, long tick, boolean isUntilDone) {
+        Wanted wanted =
+                Wanted.once(request, tick, isUntilDone).ownedBy(thread()).labelled(calls);
         AtomicReference<Operation<Grant>> operation = new AtomicReference<>();
         Grant lock;
         try {
@@ -108,7 +136,7 @@ abstract class ThreadLocks implements LockOperations {
             });
         } catch (SinkronException refused) {
             if (refused.refusal() instanceof LockAnswer.TickPast) {
-                return false;
+                return Optional.empty();
             }
             throw refused;
         }
@@ -117,10 +145,7 @@ abstract class ThreadLocks implements LockOperations {
             operation.get().revoke();
             throw Claims.lost(request.lock(), "the job has not begun, so repeat the call");
         }
-        try (lock) {
-            job.accept(lock);
-        }
-        return true;
+        return Optional.of(lock);
     }
 
     @Override

@@ -26,9 +26,16 @@ import org.jspecify.annotations.NullMarked;
  * @param permits makes a lock a semaphore; 0 for an ordinary one
  * @param askedWait the caller's wait; the first request has the part of it that is left
  * @param tick the tick of a job that runs once; empty for other requests
+ * @param isUntilDone whether the tick counts only when its job has returned
  */
 @NullMarked
-record Wanted(List<LockRequest> requests, boolean isForAll, int permits, Duration askedWait, OptionalLong tick) {
+record Wanted(
+        List<LockRequest> requests,
+        boolean isForAll,
+        int permits,
+        Duration askedWait,
+        OptionalLong tick,
+        boolean isUntilDone) {
     /** The limit for waits that have none, 100 years. Differences of two such deadlines still fit a {@code long}. */
     static final Duration LONGEST_WAIT = Duration.ofDays(36_500);
 
@@ -39,11 +46,12 @@ record Wanted(List<LockRequest> requests, boolean isForAll, int permits, Duratio
     }
 
     /** Returns the request of a job that runs once for a tick. */
-    static Wanted once(LockRequest request, long tick) {
+    static Wanted once(LockRequest request, long tick, boolean isUntilDone) {
         if (request.mode() != LockMode.EXCLUSIVE) {
-            throw Arguments.bad("mode", "mode is " + request.mode() + ", and runOnce needs an exclusive lock");
+            throw Arguments.bad(
+                    "mode", "mode is " + request.mode() + ", and a job with a tick needs an exclusive lock");
         }
-        return new Wanted(one(request).requests(), false, 0, request.maxWait(), OptionalLong.of(tick));
+        return new Wanted(one(request).requests(), false, 0, request.maxWait(), OptionalLong.of(tick), isUntilDone);
     }
 
     /** Returns a request whose wait has no limit. A wait that is repeated would lose its place in the line. */
@@ -79,7 +87,7 @@ record Wanted(List<LockRequest> requests, boolean isForAll, int permits, Duratio
         if (leastMillis > 0 && (isForAll || first.mode() == LockMode.SHARED)) {
             throw Arguments.bad("holdAtLeast", "holdAtLeast is for one exclusive lock at a time");
         }
-        return new Wanted(requests, isForAll, permits, first.maxWait(), OptionalLong.empty());
+        return new Wanted(requests, isForAll, permits, first.maxWait(), OptionalLong.empty(), false);
     }
 
     LockRequest first() {
@@ -89,7 +97,7 @@ record Wanted(List<LockRequest> requests, boolean isForAll, int permits, Duratio
     Wanted withFirst(LockRequest first) {
         List<LockRequest> changed = new ArrayList<>(requests);
         changed.set(0, first);
-        return new Wanted(changed, isForAll, permits, askedWait, tick);
+        return new Wanted(changed, isForAll, permits, askedWait, tick, isUntilDone);
     }
 
     /** Returns the request with this owner, unless it names one. */
@@ -145,6 +153,6 @@ record Wanted(List<LockRequest> requests, boolean isForAll, int permits, Duratio
                 first.label(),
                 first.onDeadlock(),
                 remember,
-                new LockCommand.Terms(permits, first.holdAtLeast().toMillis(), 0, tick));
+                new LockCommand.Terms(permits, first.holdAtLeast().toMillis(), 0, tick, isUntilDone));
     }
 }

@@ -1,0 +1,78 @@
+package io.sinkron.service.lock;
+
+import io.sinkron.CallOptions;
+import io.sinkron.IndeterminateException;
+import io.sinkron.Refusal;
+import io.sinkron.machine.lock.LockAnswer;
+import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.service.Calls;
+import io.sinkron.service.Request;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Tells the cluster that the job of {@code runUntilDone} has returned. It repeats that for as long as the job's lock is
+ * held, and releases the lock only afterwards, so that an outage doesn't make another caller run the job again.
+ */
+@NullMarked
+final class FinishedTick {
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private final Calls calls;
+    private final Grant lock;
+    private final long tick;
+    private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+
+    private enum Outcome {
+        COUNTED,
+        LOST,
+        UNKNOWN
+    }
+
+    FinishedTick(Calls calls, Grant lock, long tick) {
+        this.calls = calls;
+        this.lock = lock;
+        this.tick = tick;
+    }
+
+    /** Counts the tick and closes the lock. An interrupt doesn't end the wait, since the work is done. */
+    void count() {
+        attempt(Outcome.LOST);
+        if (!calls.platform()
+                .awaitUninterruptibly(outcome, CallOptions.DEFAULT.timeout().toNanos())) {
+            var unused = outcome.thenCompose(late -> lock.closeAsync());
+            throw unknown();
+        }
+        lock.close();
+        if (outcome.join() == Outcome.LOST) {
+            throw Claims.lost(lock.name(), "the tick " + tick + " is not done, and its job may run again");
+        } else if (outcome.join() == Outcome.UNKNOWN) {
+            throw unknown();
+        }
+    }
+
+    /** @param withoutLock the outcome if the lock is lost: unknown once an attempt has had no answer */
+    private void attempt(Outcome withoutLock) {
+        if (!lock.isValid()) {
+            outcome.complete(withoutLock);
+            return;
+        }
+        LockCommand finish = new LockCommand.FinishTick(lock.owner(), lock.name(), lock.fencingToken(), tick);
+        var unused = calls.inside(Request.replicate(finish), CallOptions.DEFAULT, answer -> answer)
+                .thenAccept(answer -> {
+                    if (answer instanceof LockAnswer.Done) {
+                        outcome.complete(Outcome.COUNTED);
+                    } else if (answer instanceof LockAnswer.NotHolder || answer instanceof LockAnswer.SessionExpired) {
+                        outcome.complete(Outcome.LOST);
+                    } else {
+                        calls.platform().after(RETRY_NANOS, () -> attempt(Outcome.UNKNOWN));
+                    }
+                });
+    }
+
+    private IndeterminateException unknown() {
+        return new IndeterminateException(new Refusal.OutcomeUnknown("the job '" + lock.name()
+                + "' has returned, but the cluster has not confirmed its tick " + tick + "; it may run again"));
+    }
+}
