@@ -5,6 +5,7 @@ import io.sinkron.lock.LockSession;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ThreadFactory;
 
 /**
  * Options of a consumer of a {@link MessageQueue}. Immutable; each method with an argument returns a changed copy.
@@ -16,6 +17,8 @@ import java.util.Optional;
  * @param closeTimeout how long {@link QueueConsumer#close} waits for running handlers before it interrupts them; up to 1 h, default 30 s
  * @param session the session whose end returns the consumer's messages to the queue at once; empty, the default, for none
  * @param handlerTimeout how long a handler may run, see {@link #handlerTimeout(Duration)}; up to 30 days; zero, the default, for no limit
+ * @param rate the rate that this consumer shares with others, see {@link #rate(int, Duration)}; empty, the default, for none
+ * @param threads makes the threads of the handlers; empty, the default, for daemon threads of the node
  */
 public record ConsumerOptions(
         int concurrency,
@@ -24,7 +27,9 @@ public record ConsumerOptions(
         Duration longestRetryDelay,
         Duration closeTimeout,
         Optional<LockSession> session,
-        Duration handlerTimeout) {
+        Duration handlerTimeout,
+        Optional<Rate> rate,
+        Optional<ThreadFactory> threads) {
     /** The most handlers at a time. */
     public static final int MAX_CONCURRENCY = 256;
 
@@ -46,6 +51,8 @@ public record ConsumerOptions(
      *     them
      * @param session the session whose end returns the consumer's messages to the queue at once
      * @param handlerTimeout how long a handler may run; zero for no limit
+     * @param rate the rate that this consumer shares with others
+     * @param threads makes the threads of the handlers
      * @throws IllegalArgumentException if an option is out of its range, which the message names
      */
     public ConsumerOptions {
@@ -56,6 +63,40 @@ public record ConsumerOptions(
         Arguments.millis("closeTimeout", closeTimeout, 0, Duration.ofHours(1).toMillis());
         Objects.requireNonNull(session, "session");
         Arguments.millis("handlerTimeout", handlerTimeout, 0, MAX_RETRY_MILLIS);
+        Objects.requireNonNull(rate, "rate");
+        Objects.requireNonNull(threads, "threads");
+    }
+
+    /**
+     * Creates options without a rate.
+     *
+     * @param concurrency how many messages are handled at a time
+     * @param prefetch the most messages that wait in this process for a handler
+     * @param firstRetryDelay the pause before the second attempt, if the handler threw
+     * @param longestRetryDelay the longest such pause, up to 30 days
+     * @param closeTimeout how long {@link QueueConsumer#close} waits for running handlers
+     * @param session the session whose end returns the consumer's messages to the queue at once
+     * @param handlerTimeout how long a handler may run; zero for no limit
+     * @throws IllegalArgumentException if an option is out of its range, which the message names
+     */
+    public ConsumerOptions(
+            int concurrency,
+            int prefetch,
+            Duration firstRetryDelay,
+            Duration longestRetryDelay,
+            Duration closeTimeout,
+            Optional<LockSession> session,
+            Duration handlerTimeout) {
+        this(
+                concurrency,
+                prefetch,
+                firstRetryDelay,
+                longestRetryDelay,
+                closeTimeout,
+                session,
+                handlerTimeout,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /**
@@ -92,7 +133,15 @@ public record ConsumerOptions(
      */
     public ConsumerOptions concurrency(int messages) {
         return new ConsumerOptions(
-                messages, prefetch, firstRetryDelay, longestRetryDelay, closeTimeout, session, handlerTimeout);
+                messages,
+                prefetch,
+                firstRetryDelay,
+                longestRetryDelay,
+                closeTimeout,
+                session,
+                handlerTimeout,
+                rate,
+                threads);
     }
 
     /**
@@ -105,7 +154,15 @@ public record ConsumerOptions(
      */
     public ConsumerOptions prefetch(int messages) {
         return new ConsumerOptions(
-                concurrency, messages, firstRetryDelay, longestRetryDelay, closeTimeout, session, handlerTimeout);
+                concurrency,
+                messages,
+                firstRetryDelay,
+                longestRetryDelay,
+                closeTimeout,
+                session,
+                handlerTimeout,
+                rate,
+                threads);
     }
 
     /**
@@ -116,7 +173,8 @@ public record ConsumerOptions(
      * @return the changed copy
      */
     public ConsumerOptions retryDelay(Duration first, Duration longest) {
-        return new ConsumerOptions(concurrency, prefetch, first, longest, closeTimeout, session, handlerTimeout);
+        return new ConsumerOptions(
+                concurrency, prefetch, first, longest, closeTimeout, session, handlerTimeout, rate, threads);
     }
 
     /**
@@ -134,7 +192,15 @@ public record ConsumerOptions(
      */
     public ConsumerOptions handlerTimeout(Duration longest) {
         return new ConsumerOptions(
-                concurrency, prefetch, firstRetryDelay, longestRetryDelay, closeTimeout, session, longest);
+                concurrency,
+                prefetch,
+                firstRetryDelay,
+                longestRetryDelay,
+                closeTimeout,
+                session,
+                longest,
+                rate,
+                threads);
     }
 
     /**
@@ -145,7 +211,15 @@ public record ConsumerOptions(
      */
     public ConsumerOptions closeTimeout(Duration longest) {
         return new ConsumerOptions(
-                concurrency, prefetch, firstRetryDelay, longestRetryDelay, longest, session, handlerTimeout);
+                concurrency,
+                prefetch,
+                firstRetryDelay,
+                longestRetryDelay,
+                longest,
+                session,
+                handlerTimeout,
+                rate,
+                threads);
     }
 
     /**
@@ -171,6 +245,77 @@ public record ConsumerOptions(
                 longestRetryDelay,
                 closeTimeout,
                 Optional.of(owner),
-                handlerTimeout);
+                handlerTimeout,
+                rate,
+                threads);
+    }
+
+    /**
+     * Limits how fast handlers begin. All consumers of the queue that name a rate share it, in whichever process they
+     * run; consumers without one are not limited. The rate is an average by the cluster's time, with a burst of
+     * {@code messages} at most. Messages wait for it in the queue, and lose no attempt.
+     *
+     * <pre>{@code
+     * calls.subscribe(this::callPartner, ConsumerOptions.defaults().concurrency(4).rate(20, Duration.ofSeconds(1)));
+     * }</pre>
+     *
+     * <p>Each delivery counts, also a retry. If consumers name different rates, each of their messages takes the time
+     * of its own consumer's rate.
+     *
+     * @param messages 1 or more
+     * @param period 1 ms to 30 days
+     * @return the changed copy
+     */
+    public ConsumerOptions rate(int messages, Duration period) {
+        return new ConsumerOptions(
+                concurrency,
+                prefetch,
+                firstRetryDelay,
+                longestRetryDelay,
+                closeTimeout,
+                session,
+                handlerTimeout,
+                Optional.of(new Rate(messages, period)),
+                threads);
+    }
+
+    /**
+     * Lets a factory make the threads of the handlers, such as one of virtual threads. The consumer starts them as
+     * messages come, and ends those that are idle.
+     *
+     * @param factory is called on the node's own threads, so it must return at once
+     * @return the changed copy
+     */
+    public ConsumerOptions threads(ThreadFactory factory) {
+        return new ConsumerOptions(
+                concurrency,
+                prefetch,
+                firstRetryDelay,
+                longestRetryDelay,
+                closeTimeout,
+                session,
+                handlerTimeout,
+                rate,
+                Optional.of(factory));
+    }
+
+    /**
+     * So many messages in a period. Immutable.
+     *
+     * @param messages 1 or more
+     * @param period 1 ms to 30 days
+     */
+    public record Rate(int messages, Duration period) {
+        /**
+         * Checks the ranges.
+         *
+         * @param messages 1 or more
+         * @param period 1 ms to 30 days
+         * @throws IllegalArgumentException for a value out of its range, naming it
+         */
+        public Rate {
+            Arguments.range("rate", messages, 1, Integer.MAX_VALUE);
+            period = Duration.ofMillis(Arguments.millis("period", period, 1, QueueSettings.MAX_DELAY_MILLIS));
+        }
     }
 }

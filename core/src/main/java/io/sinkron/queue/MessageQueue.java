@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 
 /**
  * A queue of typed messages with at-least-once delivery. Any node can send and receive. The queue is created by its first message.
@@ -71,6 +72,42 @@ public interface MessageQueue<T> {
      * @return what the blocking form returns
      */
     CompletableFuture<List<String>> sendAllAsync(List<Message<T>> messages, CallOptions options);
+
+    /**
+     * Sends a message that replaces the waiting one of the same key. Of many sends with one key, the last is delivered
+     * once {@code quiet} has passed without another. A message that a consumer has already is not replaced: the new one
+     * follows it, because the key is the messages' {@linkplain Message#group group}.
+     *
+     * <pre>{@code
+     * reindex.sendLatest(document.id(), document.text(), Duration.ofSeconds(3));
+     * }</pre>
+     *
+     * <p>If a process dies or the cache is away during a call, an earlier message may be delivered too. The last one is
+     * never lost. Unlike a {@linkplain Message#deduplicationId deduplication id}, a key keeps the last message and not
+     * the first, and never drops one because another was handled.
+     *
+     * @param key 1 to 128 bytes of UTF-8
+     * @param value the value, not null
+     * @param quiet zero to 30 days
+     * @return the message's id
+     * @throws QueueFullException if the queue has no room for the message beside the one that it replaces
+     */
+    default String sendLatest(String key, T value, Duration quiet) {
+        throw new UnsupportedOperationException("sendLatest");
+    }
+
+    /**
+     * Asynchronous {@link #sendLatest}. An idempotency key is ignored: a repeated call replaces the first one's message.
+     *
+     * @param key 1 to 128 bytes of UTF-8
+     * @param value the value, not null
+     * @param quiet zero to 30 days
+     * @param options how the call is made
+     * @return what the blocking form returns
+     */
+    default CompletableFuture<String> sendLatestAsync(String key, T value, Duration quiet, CallOptions options) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException("sendLatestAsync"));
+    }
 
     /**
      * Receives messages, waiting for the first one if there is none. Each must be settled within the queue's visibility timeout, or it is delivered again.
@@ -179,7 +216,8 @@ public interface MessageQueue<T> {
     QueueConsumer subscribe(MessageHandler<T> handler, ConsumerOptions options);
 
     /**
-     * Creates the queue, or changes its settings.
+     * Creates the queue, or replaces all its settings. Logs a warning if that puts a setting back to its default, as when
+     * it removes the dead-letter queue. {@link #reconfigure} changes some settings and keeps the rest.
      *
      * @param settings what isn't said has its default
      */
@@ -193,6 +231,22 @@ public interface MessageQueue<T> {
      * @return done when it is so
      */
     CompletableFuture<Void> configureAsync(QueueSettings settings, CallOptions options);
+
+    /**
+     * Changes some settings and keeps the rest. Creates the queue if need be. Calls for one queue run one after another,
+     * under a lock, so none undoes the change of another. A {@link #configure} at the same time may be undone.
+     *
+     * <pre>{@code
+     * orders.reconfigure(settings -> settings.maxDeliveries(3));
+     * }</pre>
+     *
+     * @param change makes the new settings from the present ones; runs once, on the calling thread
+     * @return the new settings
+     * @throws io.sinkron.lock.LockTimeoutException if other calls have kept the settings for 5 s
+     */
+    default QueueSettings reconfigure(UnaryOperator<QueueSettings> change) {
+        throw new UnsupportedOperationException("reconfigure");
+    }
 
     /**
      * {@return the queue's numbers}

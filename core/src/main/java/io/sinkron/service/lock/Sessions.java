@@ -4,9 +4,12 @@ import io.sinkron.CallOptions;
 import io.sinkron.Refusal;
 import io.sinkron.UnavailableException;
 import io.sinkron.common.InvariantViolation;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.SessionExpiredException;
 import io.sinkron.machine.lock.LockAnswer.SessionOpened;
 import io.sinkron.node.NodeEffect.Loss;
+import io.sinkron.service.Blocking;
 import io.sinkron.service.Calls;
 import io.sinkron.service.Operation;
 import io.sinkron.service.Refusals;
@@ -54,6 +57,13 @@ public final class Sessions {
     /** Returns the candidates that stand in the node's own sessions. */
     Candidates candidates() {
         return candidates;
+    }
+
+    /** Takes a lock for another service of the library, in the node's own session and with an owner of its own. */
+    public LockHandle lock(LockRequest request) {
+        return Blocking.join(() -> acquire(
+                        Wanted.one(request).ownedBy(Claims.newOwner(calls)).labelled(calls))
+                .future());
     }
 
     /** Takes locks in the node's own session. */

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -60,6 +61,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
     private final Function<QueueAnswer.Delivery, ReceivedMessage<T>> conversion;
     private final MessageHandler<T> handler;
     private final ConsumerOptions options;
+    private final @Nullable Pacer pacer;
     private final Supplier<CompletableFuture<KeptSession>> sessions;
     private final Consumer<ConsumerLoop<?>> onEnd;
     private final @Nullable ClassLoader subscribersLoader =
@@ -88,7 +90,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
     /** Whether a receive, or the opening of a session, is under way. */
     private boolean isAsking;
 
-    private Queues.@Nullable Reservation receiving;
+    private @Nullable Reservation receiving;
 
     /** Whether the receive under way may bring messages that belong behind some that were given back. */
     private boolean isOvertaking;
@@ -106,6 +108,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
 
     /**
      * @param conversion makes deliveries for the handler
+     * @param pacer null without a rate
      * @param sessions returns the session in which messages are received now; {@link #sessionOver} reports its end
      * @param onEnd called when the subscription is closed and all its handlers have ended
      */
@@ -116,6 +119,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
             Function<QueueAnswer.Delivery, ReceivedMessage<T>> conversion,
             MessageHandler<T> handler,
             ConsumerOptions options,
+            @Nullable Pacer pacer,
             Supplier<CompletableFuture<KeptSession>> sessions,
             Consumer<ConsumerLoop<?>> onEnd) {
         this.platform = platform;
@@ -124,6 +128,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
         this.conversion = conversion;
         this.handler = handler;
         this.options = options;
+        this.pacer = pacer;
         this.sessions = sessions;
         this.onEnd = onEnd;
         this.window = new PrefetchWindow(options.prefetch());
@@ -174,7 +179,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
         if (wanted > 0 && current == null) {
             var unused = sessions.get().whenComplete(this::enter);
         } else if (wanted > 0 && current != null) {
-            receive(current, wanted, now);
+            receive(current, wanted);
         }
         if (hasEnded) {
             alarm.cancel();
@@ -250,26 +255,29 @@ final class ConsumerLoop<T> implements QueueConsumer {
         advance();
     }
 
-    private void receive(KeptSession in, int max, long askedNanos) {
-        Queues.Reservation call = queues.reserve(queue, max, RECEIVE_WAIT, HeldMessage.VISIBILITY, in.id());
+    private void receive(KeptSession in, int max) {
+        Reservation call = pacer == null
+                ? queues.reserve(queue, max, RECEIVE_WAIT, in.id())
+                : pacer.reserve(in, max, RECEIVE_WAIT);
         boolean isOutdated;
         synchronized (this) {
             receiving = call;
             isOutdated = isClosed || session != in;
         }
         if (isOutdated) {
-            call.withdrawal().run();
+            call.withdraw();
         }
-        var unused = call.answer().whenComplete((deliveries, error) -> {
+        var unused = call.result().whenComplete((result, error) -> {
             if (error == null) {
-                received(in, deliveries, askedNanos);
+                received(in, result);
             } else {
                 failed(Failures.cause(error), in);
             }
         });
     }
 
-    private void received(KeptSession in, List<QueueAnswer.Delivery> deliveries, long askedNanos) {
+    private void received(KeptSession in, Reservation.Result result) {
+        List<QueueAnswer.Delivery> deliveries = result.deliveries();
         long now = platform.nanos();
         if (!in.isValid()) {
             sessionOver(in);
@@ -280,9 +288,10 @@ final class ConsumerLoop<T> implements QueueConsumer {
             failures = 0;
             int room = room();
             int idle = options.concurrency() - busyThreads;
-            boolean isTaking = !isClosed && !isOvertaking && session == in;
+            boolean isTaking = result.isPermitted() && !isClosed && !isOvertaking && session == in;
             for (int i = 0; i < deliveries.size(); i++) {
-                HeldMessage<T> message = new HeldMessage<>(conversion.apply(deliveries.get(i)), askedNanos, now);
+                HeldMessage<T> message =
+                        new HeldMessage<>(conversion.apply(deliveries.get(i)), result.askedNanos(), now);
                 window.received(message.sizeBytes());
                 boolean fits = waiting.size() < idle || waitingBytes + message.sizeBytes() <= PrefetchWindow.MAX_BYTES;
                 isTaking &= waiting.size() < room && fits && (i == 0 || !message.isSuspect());
@@ -354,14 +363,14 @@ final class ConsumerLoop<T> implements QueueConsumer {
 
     /** Ends the receive under way, and gives back the messages that no handler has begun. */
     private void stopReceiving() {
-        Queues.Reservation call;
+        Reservation call;
         synchronized (this) {
             giveBackWaiting();
             call = receiving;
             work.wakeAll();
         }
         if (call != null) {
-            call.withdrawal().run();
+            call.withdraw();
         }
         advance();
     }
@@ -371,22 +380,35 @@ final class ConsumerLoop<T> implements QueueConsumer {
     /** Starts as many threads as there is work for. */
     private void startThreads(long now) {
         while (threads.size() < Math.min(options.concurrency(), busyThreads + waiting.size())) {
-            Thread thread = platform.thread("sinkron-consumer-" + queue + "-" + (startedThreads + 1), this::handleAll);
-            Platform.preferLoader(thread, subscribersLoader);
+            Thread thread;
             try {
+                thread = newThread();
                 thread.start();
-            } catch (OutOfMemoryError none) {
+            } catch (OutOfMemoryError | RuntimeException none) {
                 LOG.warn(
-                        "No thread for the consumer of queue '{}'; {} of {} run",
+                        "No thread for the consumer of queue '{}'; {} of {} run: {}",
                         queue,
                         threads.size(),
-                        options.concurrency());
+                        options.concurrency(),
+                        none.toString());
                 pausedUntilNanos = now + (FIRST_PAUSE_NANOS << MOST_DOUBLINGS);
                 return;
             }
             startedThreads++;
             threads.add(thread);
         }
+    }
+
+    private Thread newThread() {
+        if (options.threads().isPresent()) {
+            Thread thread = Objects.requireNonNull(
+                    options.threads().get().newThread(this::handleAll), "the thread factory returned null");
+            thread.setContextClassLoader(subscribersLoader);
+            return thread;
+        }
+        Thread thread = platform.thread("sinkron-consumer-" + queue + "-" + (startedThreads + 1), this::handleAll);
+        Platform.preferLoader(thread, subscribersLoader);
+        return thread;
     }
 
     /** A message that a thread has taken. */

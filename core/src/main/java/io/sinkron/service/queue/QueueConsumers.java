@@ -41,6 +41,10 @@ public final class QueueConsumers {
         this.sessions = sessions;
     }
 
+    Sessions sessions() {
+        return sessions;
+    }
+
     <T> QueueConsumer start(
             Queues queues,
             String queue,
@@ -56,6 +60,9 @@ public final class QueueConsumers {
                 conversion,
                 handler,
                 options,
+                options.rate()
+                        .map(rate -> new Pacer(calls, queues, queue, rate))
+                        .orElse(null),
                 () -> session.get().thenApply(this::watch),
                 open::remove);
         synchronized (this) {

@@ -49,6 +49,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** The queue service: hands requests to this node's broker, which checks them and finds the owner. */
 public final class Queues implements QueueService, ClientQueues {
@@ -75,8 +76,39 @@ public final class Queues implements QueueService, ClientQueues {
 
     @Override
     public CompletableFuture<QueueSettings> configureAsync(String queue, QueueSettings settings, CallOptions options) {
-        return operate(queue, new QueueOp.Configure(settings), options, QueueAnswer.Configured.class)
-                .thenApply(QueueAnswer.Configured::settings);
+        QueueOp configure = new QueueOp.Configure(Objects.requireNonNull(settings, "settings"));
+        Operation<QueueSettings> call = calls.begin(options);
+        return call.endWith(call.ask(to(queue, new QueueRequest.Describe()), Long.MAX_VALUE, Queues::settingsIn)
+                        .thenCompose(before -> step(call, queue, configure, QueueAnswer.Configured.class)
+                                .thenApply(done -> {
+                                    LostSettings.warn(queue, before, settings);
+                                    return done.settings();
+                                })))
+                .future();
+    }
+
+    /** Reads a queue's settings, and writes them back with a change. The caller keeps other changes out. */
+    QueueSettings change(String queue, UnaryOperator<QueueSettings> change) {
+        QueueSettings before = Blocking.join(
+                () -> calls.call(to(queue, new QueueRequest.Describe()), CallOptions.DEFAULT, Queues::settingsIn));
+        QueueOp configure =
+                new QueueOp.Configure(Objects.requireNonNull(change.apply(before), "the change returned null"));
+        return Blocking.join(() -> operate(queue, configure, CallOptions.DEFAULT, QueueAnswer.Configured.class))
+                .settings();
+    }
+
+    private static QueueSettings settingsIn(Answer description) {
+        return description instanceof QueueAnswer.NoSuchQueue
+                ? QueueSettings.DEFAULT
+                : Refusals.expect(description, Description.class).counted().settings();
+    }
+
+    /** Makes an operation on a queue as the next step of a call. */
+    <T> CompletableFuture<T> step(Operation<?> call, String queue, QueueOp operation, Class<T> type) {
+        return call.ask(
+                to(queue, new QueueRequest.Operate(operation)),
+                Long.MAX_VALUE,
+                answer -> Refusals.expect(answer, type));
     }
 
     @Override
@@ -124,11 +156,20 @@ public final class Queues implements QueueService, ClientQueues {
         QueueOp.Remember remember = options.idempotencyKey()
                 .map(key -> new QueueOp.Remember(key, Calls.fingerprint("enqueue", queue, describe(messages))))
                 .orElse(QueueOp.Remember.BY_NONCE);
-        QueueOp operation = new QueueOp.Enqueue(messages, Optional.of(remember), nonce());
+        QueueOp operation = enqueueOf(messages, remember);
         return calls.call(
                 to(queue, new QueueRequest.Operate(operation)),
                 options,
                 answer -> result.apply(Refusals.expect(answer, Enqueued.class).items()));
+    }
+
+    QueueOp enqueueOf(List<NewMessage> messages, QueueOp.Remember remember) {
+        return new QueueOp.Enqueue(messages, Optional.of(remember), nonce());
+    }
+
+    /** See {@link LatestSend}. */
+    CompletableFuture<String> sendLatest(String queue, NewMessage message, CallOptions options) {
+        return new LatestSend(this, queue, message, calls.begin(options.timeout())).start();
     }
 
     private static String describe(List<NewMessage> messages) {
@@ -204,26 +245,20 @@ public final class Queues implements QueueService, ClientQueues {
         });
     }
 
-    /**
-     * A receive of a subscription.
-     *
-     * @param answer completes on the library's threads
-     * @param withdrawal ends the wait. The answer follows: messages that were on their way, or a cancellation once the
-     *     node has given those back
-     */
-    record Reservation(CompletableFuture<List<Delivery>> answer, Runnable withdrawal) {}
-
     /** Receives for a subscription. */
-    Reservation reserve(String queue, int max, Duration wait, Duration visibility, String session) {
-        QueueRequest request =
-                new QueueRequest.Dequeue(max, wait.toMillis(), visibility.toMillis(), session, Kind.RESERVING);
-        Operation<List<Delivery>> call =
+    Reservation reserve(String queue, int max, Duration wait, String session) {
+        QueueRequest request = new QueueRequest.Dequeue(
+                max, wait.toMillis(), HeldMessage.VISIBILITY.toMillis(), session, Kind.RESERVING);
+        long asked = calls.platform().nanos();
+        Operation<Reservation.Result> call =
                 calls.begin(CallOptions.DEFAULT.timeout().plus(wait));
         long id = call.send(
                 to(queue, request),
-                answer -> call.complete(
-                        Refusals.expect(answer, QueueAnswer.Received.class).deliveries()));
-        return new Reservation(call.end(), () -> calls.port().cancel(id));
+                answer -> call.complete(new Reservation.Result(
+                        Refusals.expect(answer, QueueAnswer.Received.class).deliveries(), asked, true)));
+        Reservation reservation = new Reservation();
+        reservation.onWithdrawal(() -> calls.port().cancel(id));
+        return reservation.endWith(call.end());
     }
 
     /** The library's own side of an ack, a nack or an extension. */

@@ -4,6 +4,8 @@ import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.common.Arguments;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockRequest;
 import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
@@ -26,9 +28,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 
 /** A queue with a codec, over the queue service. Thread-safe. */
 public final class TypedQueue<T> implements MessageQueue<T> {
+    private static final int MAX_KEY_BYTES = 128;
+
     private final String name;
     private final Codec<T> codec;
     private final Queues queues;
@@ -76,6 +81,22 @@ public final class TypedQueue<T> implements MessageQueue<T> {
                         .toList(),
                 options,
                 items -> items.stream().map(Item::id).toList()));
+    }
+
+    @Override
+    public CompletableFuture<String> sendLatestAsync(String key, T value, Duration quiet, CallOptions options) {
+        ObservedSend send = queues.beginSend(name);
+        return send.follow(sendLatest(send, key, value, quiet, options));
+    }
+
+    private CompletableFuture<String> sendLatest(
+            ObservedSend send, String key, T value, Duration quiet, CallOptions options) {
+        return Calls.checked(() -> {
+            Arguments.bytes("key", key, 1, MAX_KEY_BYTES);
+            Arguments.millis("quiet", quiet, 0, QueueSettings.MAX_DELAY_MILLIS);
+            Message<T> message = Message.of(value).group(key).delay(quiet);
+            return queues.sendLatest(name, encoded(send, message, CallOptions.DEFAULT), options);
+        });
     }
 
     private NewMessage encoded(ObservedSend send, Message<T> message, CallOptions options) {
@@ -166,6 +187,12 @@ public final class TypedQueue<T> implements MessageQueue<T> {
     }
 
     @Override
+    public String sendLatest(String key, T value, Duration quiet) {
+        ObservedSend send = queues.beginSend(name);
+        return send.join(() -> sendLatest(send, key, value, quiet, CallOptions.DEFAULT));
+    }
+
+    @Override
     public List<Delivery<T>> receive(int max, Duration maxWait) {
         return Blocking.join(() -> receiveAsync(max, maxWait, CallOptions.DEFAULT));
     }
@@ -193,6 +220,17 @@ public final class TypedQueue<T> implements MessageQueue<T> {
     @Override
     public void configure(QueueSettings settings) {
         Blocking.join(() -> configureAsync(settings, CallOptions.DEFAULT));
+    }
+
+    @Override
+    @SuppressWarnings("try") // the lock is only held
+    public QueueSettings reconfigure(UnaryOperator<QueueSettings> change) {
+        Objects.requireNonNull(change, "change");
+        LockRequest request =
+                LockRequest.exclusive(OwnNames.lock("settings", name)).maxWait(CallOptions.DEFAULT.timeout());
+        try (LockHandle alone = consumers.sessions().lock(request)) {
+            return queues.change(name, change);
+        }
     }
 
     @Override

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -118,6 +119,10 @@ final class OddArguments {
         } else if (type == Message.class) {
             return message(of(parameters[0]));
         }
+        if (type == UnaryOperator.class) {
+            Object changed = of(parameters[0]);
+            return (UnaryOperator<Object>) present -> changed;
+        }
         return type.isInterface() ? code(type, parameters) : options(type);
     }
 
@@ -137,7 +142,9 @@ final class OddArguments {
         } else if (type == PutOptions.class) {
             return isOdd() ? PutOptions.DEFAULT.living(time()) : PutOptions.DEFAULT;
         } else if (type == ConsumerOptions.class) {
-            return ConsumerOptions.defaults().prefetch(smallNumber()).retryDelay(time(), time());
+            ConsumerOptions options =
+                    ConsumerOptions.defaults().prefetch(smallNumber()).retryDelay(time(), time());
+            return isOdd() ? options.rate(smallNumber(), time()) : options;
         }
         throw new AssertionError("teach " + getClass().getSimpleName() + " to draw a " + type.getName());
     }

@@ -580,6 +580,22 @@ class ConsumersTest {
         });
     }
 
+    // Settings
+
+    @Test
+    void aSecondConfigureWarnsOfTheSettingsThatItRemoves() {
+        play(() -> {
+            QueueSettings first =
+                    QueueSettings.defaults().deadLetterQueue("failed").maxLength(10);
+            jobs().configure(first);
+            jobs().configure(first.maxLength(20));
+            jobs().reconfigure(settings -> settings.maxLength(0));
+            assertEquals(List.of(), logged("configure"));
+            jobs().configure(QueueSettings.defaults().maxDeliveries(3));
+            assertEquals(1, logged("has removed deadLetterQueue=failed;").size());
+        });
+    }
+
     // The script and its tools
 
     /** Runs steps on a thread of the first node, once all nodes serve. */

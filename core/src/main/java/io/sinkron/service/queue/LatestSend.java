@@ -1,0 +1,146 @@
+package io.sinkron.service.queue;
+
+import io.sinkron.Bytes;
+import io.sinkron.cache.CacheConfig;
+import io.sinkron.cache.Durability;
+import io.sinkron.machine.cache.CacheAnswer.Updated;
+import io.sinkron.machine.cache.CacheRequest;
+import io.sinkron.machine.cache.CacheRequest.Updater;
+import io.sinkron.machine.cache.CacheRequest.Updater.Change;
+import io.sinkron.machine.cache.CacheRequest.Updater.Present;
+import io.sinkron.node.Call;
+import io.sinkron.runtime.Failures;
+import io.sinkron.service.Operation;
+import io.sinkron.service.Refusals;
+import io.sinkron.spi.NewMessage;
+import io.sinkron.spi.QueueAnswer;
+import io.sinkron.spi.QueueOp;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One call of {@code sendLatest}. A line of the cache names the last message of its key.
+ *
+ * <ol>
+ *   <li>The call writes the line. The version of that write is its ticket.
+ *   <li>It sends its message with a delay.
+ *   <li>It enters the message into the line, unless the line has one with a higher ticket.
+ *   <li>It cancels the message with the lower ticket, which may be its own.
+ * </ol>
+ *
+ * <p>So a message is cancelled only for a stored one whose call began later. Without tickets, a sender that pauses after
+ * its message was handled would cancel a newer one. If any step but the send fails, two messages stay.
+ */
+@NullMarked
+final class LatestSend {
+    /** How long the line outlives the message's delay, for calls that are under way and consumers that lag. */
+    private static final long LINGER_MILLIS = 10_000;
+
+    private static final long NO_TICKET = 0;
+    private static final Logger LOG = LoggerFactory.getLogger(LatestSend.class);
+
+    private final Queues queues;
+    private final String queue;
+    private final NewMessage message;
+    private final Operation<String> call;
+    private final Bytes line;
+    private final long ttlMillis;
+
+    /**
+     * The value of the line.
+     *
+     * @param id the last message; empty for none
+     * @param outdated the message that the write of this value has to cancel; empty for none
+     */
+    private record Last(long ticket, String id, String outdated) {
+        private static final Last NONE = new Last(NO_TICKET, "", "");
+        private static final Pattern FORM = Pattern.compile("(\\d{1,18}) (\\S*) (\\S*)");
+
+        /** Users can write any value into the unnamed cache. */
+        static Last of(Optional<Bytes> value) {
+            return value.map(bytes -> FORM.matcher(bytes.asUtf8()))
+                    .filter(Matcher::matches)
+                    .map(parts -> new Last(Long.parseLong(parts.group(1)), parts.group(2), parts.group(3)))
+                    .orElse(NONE);
+        }
+
+        Last with(long newTicket, String newId) {
+            if (newId.equals(id)) {
+                return new Last(ticket, id, "");
+            }
+            return newTicket > ticket ? new Last(newTicket, newId, id) : new Last(ticket, id, newId);
+        }
+
+        Bytes encoded() {
+            return Bytes.utf8(ticket + " " + id + " " + outdated);
+        }
+    }
+
+    /** @param message has the key as its group, and the quiet time as its delay */
+    LatestSend(Queues queues, String queue, NewMessage message, Operation<String> call) {
+        this.queues = queues;
+        this.queue = queue;
+        this.message = message;
+        this.call = call;
+        this.line = OwnNames.latest(queue, message.group().orElseThrow());
+        this.ttlMillis = Math.min(message.delayMillis() + LINGER_MILLIS, CacheConfig.MAX_TTL_MILLIS);
+    }
+
+    /** Takes all steps. Returns the application's side of the call, which ends with the message's id. */
+    CompletableFuture<String> start() {
+        // A cache that is away must leave the send its time.
+        CompletableFuture<Long> ticket = update(NO_TICKET, "", call.leftNanos() / 2)
+                .thenApply(Updated::version)
+                .exceptionally(failure -> warned(failure, NO_TICKET));
+        return call.endWith(ticket.thenCompose(this::send)).future();
+    }
+
+    private CompletableFuture<String> send(long ticket) {
+        QueueOp enqueue = queues.enqueueOf(List.of(message), QueueOp.Remember.BY_NONCE);
+        return queues.step(call, queue, enqueue, QueueAnswer.Enqueued.class).thenCompose(stored -> {
+            String id = stored.items().get(0).id();
+            return ticket == NO_TICKET
+                    ? CompletableFuture.completedFuture(id)
+                    : replace(ticket, id).thenApply(done -> id).exceptionally(failure -> warned(failure, id));
+        });
+    }
+
+    private CompletableFuture<Boolean> replace(long ticket, String id) {
+        return update(ticket, id, Long.MAX_VALUE).thenCompose(updated -> {
+            String outdated = Last.of(updated.value()).outdated();
+            if (outdated.isEmpty()) {
+                return CompletableFuture.completedFuture(false);
+            }
+            QueueOp cancel = new QueueOp.Reschedule(outdated, QueueOp.Reschedule.CANCEL);
+            return queues.step(call, queue, cancel, QueueAnswer.Purged.class).thenApply(found -> found.count() > 0);
+        });
+    }
+
+    private CompletableFuture<Updated> update(long ticket, String id, long longestNanos) {
+        Updater updater = (present, clusterMillis) -> new Change.Replace(
+                Last.of(present.map(Present::value)).with(ticket, id).encoded(),
+                Math.max(ttlMillis, present.map(Present::ttlMillis).orElse(0L)));
+        CacheRequest update =
+                new CacheRequest.Update(line, updater, Integer.MAX_VALUE, Durability.BACKED_UP, Optional.empty());
+        return call.ask(
+                (number, deadline) -> new Call.Cache(number, deadline, update),
+                longestNanos,
+                answer -> Refusals.expect(answer, Updated.class));
+    }
+
+    private <T> T warned(Throwable failure, T result) {
+        if (!call.end().isCancelled()) {
+            LOG.warn(
+                    "sendLatest at queue '{}' could not replace the key's earlier message, so both may be delivered: {}",
+                    queue,
+                    Failures.cause(failure).getMessage());
+        }
+        return result;
+    }
+}

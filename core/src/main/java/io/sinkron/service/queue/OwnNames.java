@@ -1,0 +1,30 @@
+package io.sinkron.service.queue;
+
+import io.sinkron.Bytes;
+import io.sinkron.common.Arguments;
+import io.sinkron.common.CacheKeys;
+import io.sinkron.common.XxHash64;
+import org.jspecify.annotations.NullMarked;
+
+/** The names of the locks and cache keys that the library uses for a queue. All releases must agree on them. */
+@NullMarked
+final class OwnNames {
+    private static final String PREFIX = "sinkron:";
+
+    private OwnNames() {}
+
+    /** Returns the name of a lock. It ends with the queue's name, or with its hash if that is too long. */
+    static String lock(String purpose, String queue) {
+        String start = PREFIX + purpose + ":";
+        return start + (Bytes.utf8(start + queue).size() <= Arguments.MAX_NAME_BYTES ? queue : hash(queue));
+    }
+
+    /** Returns the line in the unnamed cache that has the last message of a key. */
+    static Bytes latest(String queue, String key) {
+        return CacheKeys.unnamed(Bytes.utf8(PREFIX + "latest:" + hash(queue) + ":" + key));
+    }
+
+    private static String hash(String queue) {
+        return Long.toHexString(XxHash64.hash(queue, 0));
+    }
+}
