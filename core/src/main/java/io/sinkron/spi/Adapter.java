@@ -1,5 +1,6 @@
 package io.sinkron.spi;
 
+import io.sinkron.CertificateExpiry;
 import io.sinkron.Finding;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -19,6 +20,16 @@ public interface Adapter {
      * @return empty if all is well, and by default
      */
     default List<Finding> findings() {
+        return List.of();
+    }
+
+    /**
+     * Returns the ends of the TLS certificates on which this adapter depends. The node warns 30 days before each, and
+     * shows it as a metric. It calls this at its start, and then every few seconds on a thread that may wait for files.
+     *
+     * @return empty without TLS, and by default
+     */
+    default List<CertificateExpiry> certificates() {
         return List.of();
     }
 }

@@ -1,15 +1,15 @@
 package io.sinkron.examples.demo;
 
 import io.sinkron.NodeId;
+import io.sinkron.spi.ForwardingTransport;
 import io.sinkron.spi.Message;
 import io.sinkron.spi.Transport;
 import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.Map;
 import java.util.Queue;
 
 /** A transport whose messages can be dropped or held up, in both directions. Thread-safe. */
-final class BreakableTransport implements Transport {
+final class BreakableTransport extends ForwardingTransport {
     /** The most messages that are held up; more are dropped, as by a full socket. */
     private static final int MAX_HELD = 20_000;
 
@@ -20,12 +20,11 @@ final class BreakableTransport implements Transport {
         PAUSED
     }
 
-    private final Transport transport;
     private final Queue<Runnable> held = new ArrayDeque<>();
     private State state = State.RUNNING;
 
     BreakableTransport(Transport transport) {
-        this.transport = transport;
+        super(transport);
     }
 
     synchronized State state() {
@@ -37,7 +36,7 @@ final class BreakableTransport implements Transport {
         state = next;
         if (next == State.RUNNING) {
             held.forEach(Runnable::run);
-            transport.flush();
+            super.flush();
         }
         held.clear();
     }
@@ -74,42 +73,16 @@ final class BreakableTransport implements Transport {
                 pass(() -> receiver.closed(node, incarnation));
             }
         };
-        transport.start(
-                new Context(context.cluster(), context.self(), context.incarnation(), context.codec(), breakable));
+        super.start(new Context(context.cluster(), context.self(), context.incarnation(), context.codec(), breakable));
     }
 
     @Override
     public void send(NodeId to, Message message) {
-        pass(() -> transport.send(to, message));
-    }
-
-    @Override
-    public void peers(Map<NodeId, String> addresses) {
-        transport.peers(addresses);
-    }
-
-    @Override
-    public void belongsTo(long clusterId) {
-        transport.belongsTo(clusterId);
-    }
-
-    @Override
-    public void featureLevelIs(int level) {
-        transport.featureLevelIs(level);
-    }
-
-    @Override
-    public long maxMessageBytes() {
-        return transport.maxMessageBytes();
+        pass(() -> super.send(to, message));
     }
 
     @Override
     public synchronized void flush() {
-        transport.flush();
-    }
-
-    @Override
-    public void close() {
-        transport.close();
+        super.flush();
     }
 }

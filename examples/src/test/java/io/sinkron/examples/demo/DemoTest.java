@@ -4,17 +4,39 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.Codec;
+import io.sinkron.Sinkron;
 import io.sinkron.examples.testkit.Program;
+import io.sinkron.transport.netty.NettyTransport;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The tour, as a stranger would start it. */
 @Tag("slow")
 class DemoTest {
+    @Test
+    void theDemoServesClients(@TempDir Path directory) throws Exception {
+        try (DemoCluster demo = DemoCluster.start(directory, 0, Optional.empty())) {
+            demo.awaitReady();
+            String address =
+                    demo.node(demo.all().get(0)).cluster().members().get(0).address();
+            try (Sinkron client = Sinkron.client()
+                    .servers(address)
+                    .transport(NettyTransport.create())
+                    .start()) {
+                client.awaitReady(Duration.ofSeconds(30));
+                client.queue("q", Codec.utf8()).send("hello");
+                assertEquals(1, client.queue("q", Codec.utf8()).stats().ready());
+            }
+        }
+    }
+
     @Test
     void everyCheckOfTheTourHoldsAndNothingIsLeftBehind() throws Exception {
         try (Program demo = Program.start("demo", "--once", "--http-port", "0")) {

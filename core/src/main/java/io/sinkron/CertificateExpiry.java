@@ -1,0 +1,32 @@
+package io.sinkron;
+
+import java.time.Instant;
+import java.util.Objects;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The end of a TLS certificate on which a node depends. A node has a {@linkplain Finding finding} from 30 days before
+ * it. Immutable.
+ *
+ * @param use the connections that need it, such as {@code transport} or {@code redis}
+ * @param isAuthority whether it signs other certificates
+ * @param subject its distinguished name
+ * @param notAfter the last moment at which it is valid
+ * @see io.sinkron.cluster.ClusterService#certificates
+ */
+@NullMarked
+public record CertificateExpiry(String use, boolean isAuthority, String subject, Instant notAfter) {
+    /**
+     * Rejects missing parts.
+     *
+     * @param use the connections that need it
+     * @param isAuthority whether it signs other certificates
+     * @param subject its distinguished name
+     * @param notAfter the last moment at which it is valid
+     */
+    public CertificateExpiry {
+        Objects.requireNonNull(use, "use");
+        Objects.requireNonNull(subject, "subject");
+        Objects.requireNonNull(notAfter, "notAfter");
+    }
+}
