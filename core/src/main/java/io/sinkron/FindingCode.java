@@ -80,6 +80,27 @@ public enum FindingCode {
             LOCKS,
             QUEUES,
             CACHES),
+    /** The live members run different releases. */
+    RELEASES_DIFFER(
+            WARNING,
+            "Finish the upgrade. New features stay off until all members run the new release.",
+            LOCKS,
+            QUEUES,
+            CACHES),
+    /** A TLS certificate or authority ends within 30 days. */
+    CERTIFICATE_EXPIRING(
+            WARNING,
+            "Renew it, or remove an authority that is not used. The node reads its files again by itself.",
+            LOCKS,
+            QUEUES,
+            CACHES),
+    /** A TLS certificate or authority has expired. Open connections go on, but new ones fail. */
+    CERTIFICATE_EXPIRED(
+            ERROR,
+            "Renew it, and restart no node until then. The node reads its files again by itself.",
+            LOCKS,
+            QUEUES,
+            CACHES),
     /** The node's clock is far from the cluster's time. */
     CLOCK_OFF(
             WARNING,

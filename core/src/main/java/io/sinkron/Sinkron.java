@@ -10,6 +10,7 @@ import io.sinkron.cluster.ClusterService;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.NodeStatus.MemberState;
 import io.sinkron.common.Arguments;
+import io.sinkron.common.Release;
 import io.sinkron.lock.LockLimits;
 import io.sinkron.lock.LockService;
 import io.sinkron.machine.cache.CacheOptions;
@@ -1012,13 +1013,15 @@ public final class Sinkron implements AutoCloseable {
                         + Duration.ofNanos(raft.electionTimeoutMinNanos())
                         + ", or every change of leader would end all leases");
             }
+            SortedMap<String, String> described = new TreeMap<>(metadata);
+            described.put(Release.METADATA_KEY, Release.NAME);
             LogSpace space = logSpace();
             NodeOptions options = new NodeOptions(
                             node,
                             founders,
                             new TreeSet<>(peers.keySet()),
                             weight,
-                            metadata,
+                            described,
                             queueStore != null,
                             memoryStore != null,
                             0,

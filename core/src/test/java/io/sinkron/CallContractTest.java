@@ -55,6 +55,7 @@ class CallContractTest {
             "administration",
             "asLock",
             "asReadWriteLock",
+            "certificates",
             "clientQueues",
             "clientSessions",
             "close",

@@ -13,9 +13,16 @@ import java.util.Objects;
  * @param part what it does in the group
  * @param live whether it is in the active view
  * @param leader whether it leads
+ * @param release the release of Sinkron that it ran when it was last seen live from here; empty if it never was
  */
 public record ClusterMember(
-        NodeId id, String address, Map<String, String> metadata, Part part, boolean live, boolean leader) {
+        NodeId id,
+        String address,
+        Map<String, String> metadata,
+        Part part,
+        boolean live,
+        boolean leader,
+        String release) {
     /**
      * Rejects missing parts.
      *
@@ -26,12 +33,29 @@ public record ClusterMember(
      * @param part what it does in the group
      * @param live whether it is in the active view
      * @param leader whether it leads
+     * @param release the release of Sinkron that it runs, or empty
      */
     public ClusterMember {
         Objects.requireNonNull(id, "id");
         Objects.requireNonNull(address, "address");
         Objects.requireNonNull(metadata, "metadata");
         Objects.requireNonNull(part, "part");
+        Objects.requireNonNull(release, "release");
+    }
+
+    /**
+     * Creates a member whose release is unknown.
+     *
+     * @param id its name
+     * @param address where its transport listens
+     * @param metadata what its application said of it
+     * @param part what it does in the group
+     * @param live whether it is in the active view
+     * @param leader whether it leads
+     */
+    public ClusterMember(
+            NodeId id, String address, Map<String, String> metadata, Part part, boolean live, boolean leader) {
+        this(id, address, metadata, part, live, leader, "");
     }
 
     /** The part of a member in the group. */

@@ -1,6 +1,7 @@
 package io.sinkron.cluster;
 
 import io.sinkron.CallOptions;
+import io.sinkron.CertificateExpiry;
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
@@ -277,6 +278,11 @@ public interface ClusterService {
         return reasonsNotReady().stream()
                 .map(reason -> FindingCode.NO_LEASE.finding(reason, reason))
                 .toList();
+    }
+
+    /** {@return the ends of the TLS certificates that this node's transport and stores use, some seconds old at most} */
+    default List<CertificateExpiry> certificates() {
+        return List.of();
     }
 
     /**

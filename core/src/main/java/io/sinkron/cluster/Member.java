@@ -1,6 +1,7 @@
 package io.sinkron.cluster;
 
 import io.sinkron.NodeId;
+import io.sinkron.common.Release;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
@@ -13,7 +14,7 @@ import java.util.TreeMap;
  * @param incarnation which start of it
  * @param weight its share of the ring relative to the others, 0 to 100. A member of weight 0 owns no queue and is the home of no line: it is about to
  *     stop, or to leave the group
- * @param metadata what its application says of it, see {@link ClusterMember#metadata}
+ * @param metadata what its application says of it, see {@link ClusterMember#metadata}; and its {@link #release}
  * @param level the highest feature level that its release knows, at least 1
  */
 public record Member(NodeId id, long incarnation, int weight, Map<String, String> metadata, int level) {
@@ -46,6 +47,12 @@ public record Member(NodeId id, long incarnation, int weight, Map<String, String
      */
     public Member(NodeId id, long incarnation, int weight) {
         this(id, incarnation, weight, Map.of(), 1);
+    }
+
+    /** {@return the release of Sinkron that it runs, such as {@code 0.3.0}} */
+    public String release() {
+        // Releases 0.1.0 and 0.2.0 don't name themselves, but each has a feature level of its own.
+        return metadata.getOrDefault(Release.METADATA_KEY, "0." + level + ".0");
     }
 
     /** {@return whether it has a share of the ring} */

@@ -2,6 +2,7 @@ package io.sinkron.runtime;
 
 import io.sinkron.Finding;
 import io.sinkron.Metrics;
+import io.sinkron.ServiceKind;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.node.client.ClientNode;
 import io.sinkron.node.client.ClientOptions;
@@ -20,6 +21,7 @@ public final class ClientLoop extends Loop<ClientNode> {
     private ClientLoop(ClientNode node, Transport transport, SystemPlatform platform) {
         super(node, platform);
         this.transport = transport;
+        certificates.add(transport, ServiceKind.values());
     }
 
     /**

@@ -4,6 +4,7 @@ import io.sinkron.Answer;
 import io.sinkron.Finding;
 import io.sinkron.Metrics;
 import io.sinkron.NodeId;
+import io.sinkron.ServiceKind;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.machine.raft.RaftEffects;
 import io.sinkron.node.Call;
@@ -55,6 +56,9 @@ public final class EventLoop extends Loop<Node> implements Driver {
     private EventLoop(Parts parts, SystemPlatform platform, Node node) throws IOException {
         super(node, platform);
         this.parts = parts;
+        certificates.add(parts.transport(), ServiceKind.values());
+        parts.queueStore().ifPresent(store -> certificates.add(store, ServiceKind.QUEUES));
+        parts.memoryStore().ifPresent(store -> certificates.add(store, ServiceKind.CACHES));
         this.clockGap = new ClockGap(parts.logStore(), platform.pool(name + "-clock", 1, 1), log::warn);
         this.stores = new StoreCalls(parts.queueStore(), parts.memoryStore(), mailbox, platform);
         this.storage = new StorageThreads(

@@ -165,9 +165,13 @@ public final class Findings {
         try {
             return List.copyOf(adapter.findings());
         } catch (RuntimeException e) {
-            String name = adapter.getClass().getName();
-            return List.of(FindingCode.DATA_MISSING.finding(name, name + " cannot tell its findings: " + e));
+            return List.of(missing(adapter, "findings", e));
         }
+    }
+
+    static Finding missing(Adapter adapter, String what, RuntimeException cause) {
+        String name = adapter.getClass().getName();
+        return FindingCode.DATA_MISSING.finding(name, name + " cannot tell its " + what + ": " + cause);
     }
 
     /** Returns the messages of the findings that make a node unready. */

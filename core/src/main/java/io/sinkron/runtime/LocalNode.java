@@ -1,5 +1,6 @@
 package io.sinkron.runtime;
 
+import io.sinkron.CertificateExpiry;
 import io.sinkron.Finding;
 import io.sinkron.Metrics;
 import io.sinkron.cluster.ClusterService.PastEvent;
@@ -24,6 +25,11 @@ public interface LocalNode extends Port {
 
     /** Returns what is wrong at present, the worst first. */
     List<Finding> findings();
+
+    /** Returns the ends of its adapters' certificates. */
+    default List<CertificateExpiry> certificates() {
+        return List.of();
+    }
 
     /** Returns a future that completes when the node serves for the first time. */
     CompletableFuture<Void> whenReady();

@@ -1,6 +1,7 @@
 package io.sinkron.runtime;
 
 import io.sinkron.Answer;
+import io.sinkron.CertificateExpiry;
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
@@ -19,6 +20,7 @@ import io.sinkron.node.Machine;
 import io.sinkron.node.NodeEffect;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -66,6 +68,7 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
     final NodeLog log;
     final Meters meters = new Meters();
     final Findings findings = new Findings(SystemClock::nanos);
+    final CertificateWatch certificates;
     volatile M node;
     volatile boolean isHandingOver;
 
@@ -95,6 +98,7 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
         this.self = node.status().self();
         this.name = "sinkron-" + self;
         this.events = new Events(platform);
+        this.certificates = new CertificateWatch(name, platform);
         this.log = new NodeLog(self, platform, this::findings);
         this.ticker = new Ticker(name + "-ticker", node.lines());
         this.loopThread = new LoopThread(this::run, name);
@@ -111,6 +115,7 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
     abstract void closeParts();
 
     final void startThreads() {
+        certificates.start();
         ticker.start();
         loopThread.start();
     }
@@ -167,7 +172,13 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
             present.add(FindingCode.NODE_STOPPING.finding("this node is stopping"));
         }
         present.addAll(presentFindings());
+        present.addAll(certificates.findings(Instant.now()));
         return findings.list(present);
+    }
+
+    @Override
+    public List<CertificateExpiry> certificates() {
+        return certificates.certificates();
     }
 
     @Override
@@ -327,6 +338,7 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
 
     private void finish() {
         log.beginsToStop();
+        certificates.stop();
         ticker.stop();
         closeParts();
         events.close();

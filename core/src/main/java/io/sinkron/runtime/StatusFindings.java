@@ -4,6 +4,7 @@ import io.sinkron.Finding;
 import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.ServiceKind;
+import io.sinkron.cluster.Member;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.cluster.NodeStatus.MemberState;
 import io.sinkron.cluster.NodeStatus.StateUse;
@@ -12,8 +13,11 @@ import io.sinkron.node.client.ClientNode;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
 /** Reads the findings that follow from a node's status. They need no report, and end with their cause. */
@@ -110,7 +114,20 @@ public final class StatusFindings {
             findings.add(FindingCode.NO_FAILURE_TOLERATED.finding(
                     "no more member may fail: the voters are " + voters + ", and " + live + " are live"));
         }
+        addOfReleases(status.view().members(), findings);
         addOfState(status.state(), findings);
+    }
+
+    private static void addOfReleases(List<Member> live, List<Finding> findings) {
+        Map<String, List<NodeId>> byRelease = new TreeMap<>();
+        live.forEach(member -> byRelease
+                .computeIfAbsent(member.release(), first -> new ArrayList<>())
+                .add(member.id()));
+        if (byRelease.size() > 1) {
+            findings.add(FindingCode.RELEASES_DIFFER.finding(byRelease.entrySet().stream()
+                    .map(release -> release.getKey() + " at " + release.getValue())
+                    .collect(Collectors.joining(", ", "the members run different releases: ", ""))));
+        }
     }
 
     private static void addOfState(StateUse use, List<Finding> findings) {

@@ -1,6 +1,7 @@
 package io.sinkron.service;
 
 import io.sinkron.CallOptions;
+import io.sinkron.CertificateExpiry;
 import io.sinkron.Finding;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
@@ -19,6 +20,7 @@ import io.sinkron.cluster.Setting;
 import io.sinkron.cluster.Settings;
 import io.sinkron.cluster.View;
 import io.sinkron.common.Arguments;
+import io.sinkron.common.Release;
 import io.sinkron.machine.cluster.ClusterAnswer;
 import io.sinkron.machine.cluster.ClusterCommand;
 import io.sinkron.machine.cluster.FeatureLevelKeeper;
@@ -34,9 +36,11 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -55,8 +59,8 @@ public final class Clusters implements ClusterService {
     private final LocalNode node;
     private final NodeOptions options;
 
-    /** The last known metadata of members, because a view has live nodes only. */
-    private final Map<NodeId, Map<String, String>> lastMetadata = new ConcurrentHashMap<>();
+    /** The members as they were last seen, because a view has live nodes only. */
+    private final Map<NodeId, Member> lastSeen = new ConcurrentHashMap<>();
 
     private volatile Ring ring;
     private volatile View ringOf = View.EMPTY;
@@ -78,20 +82,29 @@ public final class Clusters implements ClusterService {
         NodeStatus status = node.status();
         Configuration group = status.group();
         Map<NodeId, String> addresses = group.memberAddresses();
-        lastMetadata.keySet().retainAll(addresses.keySet());
+        lastSeen.keySet().retainAll(addresses.keySet());
         List<ClusterMember> members = new ArrayList<>(addresses.size());
         addresses.forEach((id, address) -> {
             Optional<Member> live = status.active().member(id);
-            live.ifPresent(member -> lastMetadata.put(id, member.metadata()));
+            live.ifPresent(member -> lastSeen.put(id, member));
+            Optional<Member> seen = Optional.ofNullable(lastSeen.get(id));
             members.add(new ClusterMember(
                     id,
                     address,
-                    lastMetadata.getOrDefault(id, Map.of()),
+                    seen.map(Clusters::metadata).orElse(Map.of()),
                     part(id, group),
                     live.isPresent(),
-                    status.leader().filter(id::equals).isPresent()));
+                    status.leader().filter(id::equals).isPresent(),
+                    seen.map(Member::release).orElse("")));
         });
         return List.copyOf(members);
+    }
+
+    /** Returns the application's own metadata. */
+    private static Map<String, String> metadata(Member member) {
+        Map<String, String> own = new TreeMap<>(member.metadata());
+        own.remove(Release.METADATA_KEY);
+        return Collections.unmodifiableMap(own);
     }
 
     private static ClusterMember.Part part(NodeId id, Configuration group) {
@@ -254,6 +267,11 @@ public final class Clusters implements ClusterService {
     @Override
     public List<Finding> findings() {
         return node.findings();
+    }
+
+    @Override
+    public List<CertificateExpiry> certificates() {
+        return node.certificates();
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.sinkron.CertificateExpiry;
 import io.sinkron.NodeId;
 import io.sinkron.spi.Connection;
 import io.sinkron.spi.Message;
@@ -67,6 +68,7 @@ public final class NettyTransport implements Transport {
     private final AtomicReference<InetSocketAddress> listensAt = new AtomicReference<>(Hello.NOWHERE);
     private final Object lifecycle = new Object();
 
+    private volatile Optional<Tls> loadedTls = Optional.empty();
     private volatile Wiring wiring;
     private volatile boolean closed;
     private Admission admission;
@@ -184,7 +186,14 @@ public final class NettyTransport implements Transport {
         if (closed || sockets != null) {
             throw new IllegalStateException("a transport is started once, and not after it was closed");
         }
-        return options.tls().isPresent() ? Optional.of(Tls.load(options.tls().get())) : Optional.empty();
+        loadedTls =
+                options.tls().isPresent() ? Optional.of(Tls.load(options.tls().get())) : Optional.empty();
+        return loadedTls;
+    }
+
+    @Override
+    public List<CertificateExpiry> certificates() {
+        return loadedTls.map(Tls::certificates).orElse(List.of());
     }
 
     @Override

@@ -6,6 +6,8 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
+import io.sinkron.CertificateExpiry;
+import io.sinkron.pem.Expiries;
 import io.sinkron.pem.Pem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -58,8 +60,17 @@ public final class Tls {
      * @param client for connections to nodes
      * @param own what the certificate allows
      * @param validFrom when the certificate begins to count
+     * @param chain the certificate and its issuers
+     * @param authorities those that are trusted
      */
-    private record Contexts(SslContext node, SslContext web, SslContext client, Credentials own, Instant validFrom) {}
+    private record Contexts(
+            SslContext node,
+            SslContext web,
+            SslContext client,
+            Credentials own,
+            Instant validFrom,
+            List<X509Certificate> chain,
+            List<X509Certificate> authorities) {}
 
     private Tls(TlsOptions options) throws IOException {
         this.options = options;
@@ -108,7 +119,9 @@ public final class Tls {
                     web,
                     client,
                     Credentials.of(chain.get(0)),
-                    chain.get(0).getNotBefore().toInstant());
+                    chain.get(0).getNotBefore().toInstant(),
+                    chain,
+                    authorities);
         } catch (SSLException | IllegalArgumentException e) {
             throw new IOException(
                     "TLS cannot be set up: '" + options.certificate()
@@ -160,6 +173,12 @@ public final class Tls {
             }
         }
         return contexts;
+    }
+
+    /** Returns the ends of the certificates in use. Reads the files if they have changed. */
+    List<CertificateExpiry> certificates() {
+        Contexts present = current();
+        return Expiries.of("transport", present.chain(), present.authorities(), Instant.now());
     }
 
     /** The server's end of a connection between nodes: the other end must show a certificate. */

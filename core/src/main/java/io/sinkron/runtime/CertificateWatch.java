@@ -1,0 +1,120 @@
+package io.sinkron.runtime;
+
+import io.sinkron.CertificateExpiry;
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
+import io.sinkron.ServiceKind;
+import io.sinkron.spi.Adapter;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Asks a node's adapters for their certificates again and again, and makes findings of those that end soon. It asks on
+ * a thread of its own, because an adapter reads files to notice a renewal. Thread-safe.
+ */
+@NullMarked
+final class CertificateWatch {
+    private static final Duration WARNING = Duration.ofDays(30);
+    private static final long LOOK_NANOS = Duration.ofSeconds(2).toNanos();
+
+    /** Long enough for the thread to end between two looks. */
+    private static final long LOOK_WITHOUT_TLS_NANOS = Duration.ofMinutes(1).toNanos();
+
+    private final Platform platform;
+    private final Platform.Pool reader;
+    private final Map<Adapter, Set<ServiceKind>> adapters = new LinkedHashMap<>();
+    private volatile Seen seen = new Seen(Map.of(), List.of());
+    private Runnable cancel = () -> {};
+    private boolean isStopped;
+
+    /** The certificates with the services that need them, and the findings of adapters that could not tell theirs. */
+    private record Seen(Map<CertificateExpiry, Set<ServiceKind>> certificates, List<Finding> failures) {}
+
+    CertificateWatch(String name, Platform platform) {
+        this.platform = platform;
+        this.reader = platform.pool(name + "-certificates", 1, 1);
+    }
+
+    /** Adds an adapter, before {@link #start}. */
+    void add(Adapter adapter, ServiceKind... services) {
+        adapters.computeIfAbsent(adapter, first -> EnumSet.noneOf(ServiceKind.class))
+                .addAll(List.of(services));
+    }
+
+    /** Takes the first look on the calling thread. The adapters have started. */
+    void start() {
+        look();
+    }
+
+    synchronized void stop() {
+        isStopped = true;
+        cancel.run();
+    }
+
+    private void look() {
+        Map<CertificateExpiry, Set<ServiceKind>> found = new LinkedHashMap<>();
+        List<Finding> failures = new ArrayList<>(0);
+        adapters.forEach((adapter, services) -> {
+            try {
+                for (CertificateExpiry certificate : List.copyOf(adapter.certificates())) {
+                    found.computeIfAbsent(certificate, first -> EnumSet.copyOf(services))
+                            .addAll(services);
+                }
+            } catch (RuntimeException e) {
+                failures.add(Findings.missing(adapter, "certificates", e));
+            }
+        });
+        seen = new Seen(found, failures);
+        lookLater(found.isEmpty() && failures.isEmpty() ? LOOK_WITHOUT_TLS_NANOS : LOOK_NANOS);
+    }
+
+    private synchronized void lookLater(long nanos) {
+        if (!isStopped) {
+            cancel = platform.after(nanos, () -> {
+                try {
+                    reader.execute(this::look);
+                } catch (RejectedExecutionException busy) {
+                    lookLater(nanos);
+                }
+            });
+        }
+    }
+
+    List<CertificateExpiry> certificates() {
+        return List.copyOf(seen.certificates().keySet());
+    }
+
+    /** Returns the findings at this time of the wall clock. */
+    List<Finding> findings(Instant now) {
+        Seen last = seen;
+        List<Finding> findings = new ArrayList<>(last.failures());
+        last.certificates().forEach((certificate, services) -> {
+            if (certificate.notAfter().isBefore(now.plus(WARNING))) {
+                findings.add(finding(certificate, now).withServices(services));
+            }
+        });
+        return findings;
+    }
+
+    private static Finding finding(CertificateExpiry certificate, Instant now) {
+        String what = certificate.use() + (certificate.isAuthority() ? " authority '" : " certificate '")
+                + certificate.subject() + "'";
+        Duration left = Duration.between(now, certificate.notAfter());
+        if (left.isNegative()) {
+            return FindingCode.CERTIFICATE_EXPIRED.finding(
+                    what, "the " + what + " expired at " + certificate.notAfter() + ", so new connections fail");
+        }
+        return FindingCode.CERTIFICATE_EXPIRING.finding(
+                what,
+                "the " + what + " expires at " + certificate.notAfter() + ", in "
+                        + (left.toDays() > 1 ? left.toDays() + " days" : "less than two days"));
+    }
+}

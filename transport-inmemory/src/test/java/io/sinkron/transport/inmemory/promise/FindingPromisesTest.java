@@ -1,0 +1,193 @@
+package io.sinkron.transport.inmemory.promise;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.Codec;
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
+import io.sinkron.NodeId;
+import io.sinkron.ServiceKind;
+import io.sinkron.cluster.ClusterMember;
+import io.sinkron.cluster.ClusterService;
+import io.sinkron.common.FeatureLevel;
+import io.sinkron.node.NodeOptions;
+import io.sinkron.queue.MessageQueue;
+import io.sinkron.transport.inmemory.sim.SimulatedNodes;
+import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
+import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Findings begin with their causes and end with them, at members and at clients. */
+class FindingPromisesTest {
+    private SimulatedNodes three;
+
+    @AfterEach
+    void stop() {
+        three.close();
+    }
+
+    private void start() {
+        three = new SimulatedNodes(Memory.REPLICATED);
+        awaitExactly(0);
+    }
+
+    private ClusterService cluster(int node) {
+        return three.node(node).cluster();
+    }
+
+    private MessageQueue<String> queue(int node) {
+        return three.node(node).queue("q", Codec.utf8());
+    }
+
+    private void awaitExactly(int node, FindingCode... codes) {
+        Set<String> expected = Stream.of(codes).map(FindingCode::code).collect(Collectors.toSet());
+        three.until(() -> cluster(node).findings().stream()
+                .map(Finding::code)
+                .collect(Collectors.toSet())
+                .equals(expected));
+    }
+
+    private String awaitMessage(int node, FindingCode code) {
+        three.until(() -> cluster(node).findings().stream().anyMatch(code::matches));
+        return cluster(node).findings().stream()
+                .filter(code::matches)
+                .findFirst()
+                .orElseThrow()
+                .message();
+    }
+
+    @Test
+    void membersThatFailAreFirstAWarningAndThenCritical() {
+        start();
+        int client = three.addClient();
+        three.machine(2).crash(true);
+        for (int node : List.of(0, client)) {
+            awaitExactly(node, FindingCode.MEMBER_DOWN, FindingCode.NO_FAILURE_TOLERATED);
+            assertTrue(cluster(node).isReady());
+        }
+        assertEquals(
+                "no more member may fail: the voters are [n1, n2, n3], and [n1, n2] are live",
+                awaitMessage(0, FindingCode.NO_FAILURE_TOLERATED));
+
+        three.machine(1).crash(true);
+        awaitExactly(0, FindingCode.NO_LEADER, FindingCode.NO_LEASE);
+        awaitExactly(client, FindingCode.NO_MEMBER);
+        assertFalse(cluster(0).isReady(ServiceKind.LOCKS));
+        assertFalse(cluster(client).isReady(ServiceKind.LOCKS));
+
+        three.machine(1).start();
+        three.machine(2).start();
+        awaitExactly(0);
+        awaitExactly(client);
+    }
+
+    @Test
+    void aRemovedNodeSaysSoUntilItHasJoinedAgain() {
+        start();
+        three.run(0, () -> cluster(0).remove("n3"));
+        awaitMessage(2, FindingCode.REMOVED);
+        awaitExactly(0, FindingCode.NO_FAILURE_TOLERATED);
+
+        SimulatedNode node = three.machine(2);
+        node.crash(true);
+        node.disk().wipe();
+        node.start(withoutFounders(node.options()));
+        awaitMessage(2, FindingCode.NOT_JOINED);
+        three.run(0, () -> cluster(0).addVoter("n3", ""));
+        awaitExactly(2);
+        awaitExactly(0);
+    }
+
+    private static NodeOptions withoutFounders(NodeOptions from) {
+        return new NodeOptions(
+                from.self(),
+                new TreeMap<>(),
+                from.seeds(),
+                from.weight(),
+                from.metadata(),
+                false,
+                false,
+                from.ringSeed(),
+                from.limits(),
+                from.raft(),
+                from.lease(),
+                from.locks(),
+                from.queues(),
+                from.cache());
+    }
+
+    @Test
+    void foundersDifferUntilTheOddOneIsStartedWithTheRightList() {
+        List<NodeId> fewer = List.of(NodeId.of("n2"), NodeId.of("n3"));
+        three = SimulatedNodes.starting(
+                options -> options.self().value().equals("n3") ? NodeOptions.of(options.self(), fewer) : options);
+        three.pass(Duration.ofSeconds(1));
+        assertTrue(awaitMessage(1, FindingCode.FOUNDERS_DIFFER).startsWith("[n3] were started with other members"));
+
+        SimulatedNode odd = three.machine(2);
+        odd.crash(true);
+        odd.disk().wipe();
+        odd.start(NodeOptions.of(odd.id(), List.of(NodeId.of("n1"), NodeId.of("n2"), odd.id())));
+        awaitExactly(1);
+    }
+
+    @Test
+    void releasesDifferDuringAnUpgrade() {
+        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V2));
+        awaitExactly(0);
+        upgrade(2);
+        assertEquals(
+                "the members run different releases: 0.2.0 at [n1, n2], 0.3.0 at [n3]",
+                awaitMessage(0, FindingCode.RELEASES_DIFFER));
+        assertEquals(
+                List.of("0.2.0", "0.2.0", "0.3.0"),
+                cluster(0).members().stream().map(ClusterMember::release).toList());
+        upgrade(1);
+        upgrade(0);
+        awaitExactly(2);
+    }
+
+    private void upgrade(int index) {
+        SimulatedNode node = three.machine(index);
+        node.crash(true);
+        node.start(node.options().withLevel(FeatureLevel.V3));
+        three.pass(Duration.ofSeconds(3));
+        three.awaitReady();
+    }
+
+    @Test
+    void theBudgetFillsIsFullAndIsFreed() {
+        start();
+        boolean wasWarned = false;
+        while (!cluster(0).status().state().isFull()) {
+            wasWarned |= cluster(0).findings().stream().anyMatch(FindingCode.STATE_FILLING::matches);
+            three.run(0, () -> queue(0).send("x".repeat(20_000)));
+            three.pass(Duration.ofMillis(100));
+        }
+        assertTrue(wasWarned);
+        awaitExactly(1, FindingCode.STATE_FULL, FindingCode.STATE_FILLING);
+        assertTrue(cluster(1).isReady(), "consumers must still reach the node");
+        three.run(0, () -> three.node(0).queues().purge("q"));
+        awaitExactly(1);
+    }
+
+    @Test
+    void aFullDiskIsListedAtItsNodeAndItsEffectAtAll() {
+        start();
+        three.machine(2).disk().fill(0, Duration.ofHours(1).toNanos());
+        awaitExactly(2, FindingCode.DISK_FULL, FindingCode.DISK_FILLING, FindingCode.STATE_FULL);
+        awaitExactly(0, FindingCode.STATE_FULL);
+        three.machine(2).disk().goOn();
+        awaitExactly(2);
+        awaitExactly(0);
+    }
+}
