@@ -1932,6 +1932,11 @@ paths:
       operationId: isReady
       security: []
       summary: Whether the node can serve. It has a leader, a valid lease, and its stores answer.
+      parameters:
+        - name: service
+          in: query
+          description: Asks for one service only. Locks never depend on an external store. Without it, all three must be ready.
+          schema: {$ref: '#/components/schemas/Service'}
       responses:
         '200':
           description: It can.
@@ -1959,6 +1964,58 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/NotReadyProblem'}
+  /findings:
+    get:
+      tags: [cluster]
+      operationId: listFindings
+      summary: What is wrong, or is about to be. The status is 200 however bad that is.
+      parameters:
+        - name: scope
+          in: query
+          description: The findings of the node that is asked, or also those of the members. A member that doesn't answer within 3 s is a finding.
+          schema: {enum: [node, cluster], default: node}
+      responses:
+        '200':
+          description: The findings, the worst first.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [node, status, ready, findings, asked, not_asked]
+                properties:
+                  node: {type: string}
+                  status: {enum: [well, warning, error, critical], description: The worst severity.}
+                  ready:
+                    type: object
+                    description: Whether this node serves each service.
+                    additionalProperties: false
+                    required: [locks, queues, caches]
+                    properties:
+                      locks: {type: boolean}
+                      queues: {type: boolean}
+                      caches: {type: boolean}
+                  findings:
+                    type: array
+                    items: {$ref: '#/components/schemas/Finding'}
+                  asked:
+                    type: array
+                    description: This node, and the members that it has asked.
+                    items: {type: string}
+                  not_asked:
+                    type: array
+                    description: 'With `scope=cluster`: the members that are down, have no HTTP API, or run a release before 0.3.0.'
+                    items: {type: string}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /metrics:
     get:
       tags: [cluster]
@@ -2265,6 +2322,24 @@ components:
           schema: {$ref: '#/components/schemas/QueueStats'}
   schemas:
     NodeName: {type: string, minLength: 1, maxLength: 64, pattern: '^[A-Za-z0-9._-]+$'}
+    Service: {enum: [locks, queues, caches]}
+    Finding:
+      type: object
+      additionalProperties: false
+      required: [code, severity, services, subject, message, action, nodes]
+      properties:
+        code: {type: string, description: 'Never changes its meaning. The manual explains each, under Troubleshooting.'}
+        severity: {enum: [warning, error, critical], description: A critical finding makes its nodes unready for its services.}
+        services:
+          type: array
+          items: {$ref: '#/components/schemas/Service'}
+        subject: {type: string, description: 'What it is about, such as a queue; empty if the code says all.'}
+        message: {type: string, description: 'What is wrong, in the words of the first node that was asked and has it.'}
+        action: {type: string, description: What to do.}
+        nodes:
+          type: array
+          description: The nodes that have a finding with this code and subject.
+          items: {type: string}
     Members:
       type: array
       description: As the node asked knows to be committed; empty at a node that joins and hasn't heard of any.
@@ -2277,6 +2352,7 @@ components:
           address: {type: string, description: Where its transport listens.}
           http: {type: string, description: Where its HTTP API listens; empty if it has none or this node never saw it live.}
           role: {enum: [leader, follower, candidate, learner]}
+          release: {type: string, description: The release of Sinkron that it runs; empty if this node never saw it live.}
           voter: {type: boolean, description: Whether it counts for majorities; a node that is to vote catches up first.}
           live: {type: boolean}
           clients: {type: integer, minimum: 0, description: 'How many clients it serves, some seconds ago at most. Callers of its HTTP API are not counted.'}

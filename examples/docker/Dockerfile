@@ -26,6 +26,6 @@ EXPOSE 7401 8081
 STOPSIGNAL SIGTERM
 # The shell's own sockets, so that the image needs no HTTP client and no second JVM starts every few seconds.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=3 \
-    CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/8081 && printf 'GET /health/ready HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' >&3 && head -n 1 <&3 | grep -q ' 200 '"]
+    CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/8081 && printf 'GET /health/ready?service=locks HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' >&3 && head -n 1 <&3 | grep -q ' 200 '"]
 ENTRYPOINT ["/opt/sinkron/sinkron", "-XX:MaxRAMPercentage=70", "-XX:+ExitOnOutOfMemoryError"]
 CMD ["server"]

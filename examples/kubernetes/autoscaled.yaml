@@ -130,8 +130,9 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          # Locks only: while Redis is away, holders must still reach their locks.
           readinessProbe:
-            httpGet: {path: /health/ready, port: http}
+            httpGet: {path: "/health/ready?service=locks", port: http}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2

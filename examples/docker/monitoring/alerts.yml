@@ -2,8 +2,16 @@
 groups:
   - name: sinkron
     rules:
+      # absent() also covers a service discovery that has no target left.
+      - alert: SinkronAllNodesDown
+        expr: absent(up{job="sinkron"} == 1)
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: No node answers
+          description: Nothing is served, or Prometheus can't reach the nodes. Check their machines and their logs.
       - alert: SinkronNodeDown
-        expr: up{job="sinkron"} == 0
+        expr: up{job="sinkron"} == 0 and on () count(up{job="sinkron"} == 1) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -16,33 +24,55 @@ groups:
         annotations:
           summary: The cluster has no leader
           description: Locks, sessions and writes are refused. Start nodes until a majority is up, or check the network between them.
+      - alert: SinkronServiceDown
+        expr: max by (service) (sinkron_service_ready) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "No node serves {{ $labels.service }}"
+          description: Run `sinkron cluster check`, which says why and what to do.
+      # The next five rules cover all findings. The page Troubleshooting of the manual explains each code.
+      - alert: SinkronNotReady
+        expr: sinkron_findings{severity="critical"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is up but not ready: {{ $labels.code }}"
+          description: GET /findings of the node says why and what to do.
+      - alert: SinkronError
+        expr: count by (code) (sinkron_findings{severity="error"} > 0)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Work is refused or was lost: {{ $labels.code }}"
+          description: Run `sinkron cluster check`, which says where, why and what to do.
+      - alert: SinkronWarning
+        expr: count by (code) (sinkron_findings{severity="warning", code!~"no-failure-tolerated|state-filling"} > 0)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Something needs attention: {{ $labels.code }}"
+          description: Run `sinkron cluster check`, which says where, why and what to do.
       - alert: SinkronNoSpareVoter
-        expr: max(sinkron_tolerable_failures) < 1 and max(sinkron_members) > 1
+        expr: max(sinkron_findings{code="no-failure-tolerated"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: The cluster stops if one more voter fails
           description: Bring the missing members back, or replace them. Restart no other member until then.
-      - alert: SinkronNotReady
-        expr: sinkron_ready == 0
-        for: 1m
+      - alert: SinkronStateNearlyFull
+        expr: max(sinkron_findings{code="state-filling"}) > 0
+        for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is up but doesn't serve"
-          description: GET /health/ready of the node lists the reasons.
+          summary: The replicated state has used 80 % of its budget or more
+          description: At 100 % new messages and cache values are refused. Check for queues without consumers, or give every node more heap.
       - alert: SinkronLeaseLosses
         expr: increase(sinkron_lease_losses_total[15m]) > 3
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} lost its lease {{ $value | humanize }} times in 15 minutes"
           description: Check for long garbage collections, a throttled CPU, a slow disk (sinkron_log_write_seconds) and lost connections.
-      - alert: SinkronStateNearlyFull
-        expr: sinkron_state_used_bytes / sinkron_state_limit_bytes > 0.8
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: The replicated state has used {{ $value | humanizePercentage }} of its budget
-          description: At 100 % new messages and cache values are refused. Check for queues without consumers, or give every node more heap.
       - alert: SinkronSlowDisk
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(sinkron_log_write_seconds_bucket[5m]))) > 0.25
         for: 5m

@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
  * new SinkronMetrics(node, Duration.ofSeconds(5)).bindTo(registry);
  * }</pre>
  *
- * <p>Meters without tags show the present. Meters with tags, such as those of queues, show the last {@link #refresh}.
+ * <p>Meters without tags, and those of findings, show the present. Others, such as those of queues, show the last
+ * {@link #refresh}.
  * Only a queue's owner reports it, so sums over all nodes are right. Names of locks, keys and sessions are never tags,
  * and only 100 queues are, so the number of series is bounded. Durations are histograms in a Prometheus registry, and
  * timers with a count and a sum in other registries. Thread-safe.
@@ -68,6 +69,7 @@ public final class SinkronMetrics implements MeterBinder, AutoCloseable {
     @Override
     public void bindTo(MeterRegistry registry) {
         NodeMeters.register(node, registry);
+        FindingMeters.register(node, registry);
         Timings.register(node, registry);
         tagged.bindTo(registry);
     }

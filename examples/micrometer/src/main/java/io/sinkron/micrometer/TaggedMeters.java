@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
+import io.sinkron.CertificateExpiry;
 import io.sinkron.Sinkron;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.NodeStatus;
@@ -39,6 +40,10 @@ final class TaggedMeters {
     private static final Family LARGEST =
             gauge("state.largest", "bytes", "Heap that the largest queues and caches occupy in the replicated state");
     private static final Family CLIENTS = gauge("member.clients", null, "Clients of each member, as this node knows");
+    private static final Family RELEASE = gauge("member.release", null, "Always 1: the release of each live member");
+    private static final Family FINDINGS = gauge("findings", null, FindingMeters.HELP);
+    private static final Family EXPIRY =
+            gauge("certificate.expiry.timestamp", "seconds", "When a TLS certificate or authority ends, since 1970");
     private static final Family ENQUEUED = counter("queue.enqueued", "Messages sent since the queue was made");
     private static final Family ACKED = counter("queue.acked", "Messages acknowledged since the queue was made");
     private static final Family REFUSALS =
@@ -111,6 +116,23 @@ final class TaggedMeters {
                     read,
                     CLIENTS.with("member", member.id().value()),
                     status.clients().getOrDefault(member.id(), 0));
+            add(read, RELEASE.with("member", member.id().value(), "release", member.release()), 1);
+        }
+        node.cluster().findings().stream()
+                .filter(FindingMeters::isForeign)
+                .forEach(finding ->
+                        add(read, new Series(FINDINGS, FindingMeters.tags(finding.code(), finding.severity())), 1));
+        for (CertificateExpiry end : node.cluster().certificates()) {
+            read.merge(
+                    EXPIRY.with(
+                            "use",
+                            end.use(),
+                            "kind",
+                            end.isAuthority() ? "authority" : "certificate",
+                            "subject",
+                            end.subject()),
+                    (double) end.notAfter().getEpochSecond(),
+                    Math::min);
         }
         StateContents contents = status.state().contents();
         contents.byKind().forEach((kind, bytes) -> add(read, KIND.with("kind", kind), bytes));

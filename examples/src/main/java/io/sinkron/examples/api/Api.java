@@ -48,6 +48,7 @@ public final class Api implements Handler {
         new CacheRoutes(node).addTo(routes);
         new ClusterRoutes(cluster).addTo(routes);
         new RingRoute(node).addTo(routes);
+        new HealthRoutes(cluster, relay).addTo(routes);
         new EventRoutes(cluster, peers).addTo(routes);
         new MetricsRoute(node).addTo(routes);
         StaticFiles dashboard = new StaticFiles();

@@ -14,7 +14,6 @@ import io.sinkron.cluster.StateContents;
 import io.sinkron.cluster.View;
 import io.sinkron.examples.http.Download;
 import io.sinkron.examples.http.Pending;
-import io.sinkron.examples.http.Problem;
 import io.sinkron.examples.http.ProblemException;
 import io.sinkron.examples.http.Request;
 import io.sinkron.examples.http.Response;
@@ -43,9 +42,7 @@ final class ClusterRoutes {
                 .route("POST", "/cluster/upgrade", this::upgrade)
                 .route("GET", "/cluster/backup", this::backup)
                 .route("GET", "/cluster/settings", request -> Pending.of(settings(cluster.settings())))
-                .route("PUT", "/cluster/settings/{name}", this::set)
-                .route("GET", "/health/live", request -> Pending.of(Response.ok(w -> w.text("status", "live"))))
-                .route("GET", "/health/ready", this::ready);
+                .route("PUT", "/cluster/settings/{name}", this::set);
     }
 
     private Pending<Response> show(Request request) {
@@ -70,7 +67,7 @@ final class ClusterRoutes {
     }
 
     /** The budget is missing until the first member has reported one. */
-    private static void state(JsonWriter out, StateUse use) {
+    static void state(JsonWriter out, StateUse use) {
         out.integer("bytes", use.bytes());
         if (use.budgetBytes() != Long.MAX_VALUE) {
             out.integer("budget_bytes", use.budgetBytes());
@@ -100,6 +97,7 @@ final class ClusterRoutes {
                 .text("address", member.address())
                 .text("http", Api.http(member))
                 .text("role", role(member, status))
+                .text("release", member.release())
                 .flag("voter", member.part() == Part.VOTER)
                 .flag("live", member.live())
                 .integer("clients", member.live() ? status.clients().getOrDefault(member.id(), 0) : 0);
@@ -181,15 +179,5 @@ final class ClusterRoutes {
         } catch (IllegalArgumentException e) {
             throw ProblemException.badRequest(field, e.getMessage());
         }
-    }
-
-    private Pending<Response> ready(Request request) {
-        if (cluster.isReady()) {
-            StateUse use = cluster.status().state();
-            return Pending.of(Response.ok(w -> w.text("status", "ready").object("state", out -> state(out, use))));
-        }
-        List<String> reasons = cluster.reasonsNotReady();
-        throw new ProblemException(Problem.unavailable("not ready", "Not ready: " + String.join(", ", reasons), 1)
-                .with(w -> w.texts("reasons", reasons)));
     }
 }

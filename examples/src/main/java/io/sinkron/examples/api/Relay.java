@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Passes a request on to another node: with {@code at=n2} any request to any node is answered by {@code n2}, with what that node sees and has. A browser can reach only the node that served its page.
@@ -84,6 +85,14 @@ final class Relay {
                 .recover(failure -> away(member, "did not answer")
                         .outcome(request.method().equals("GET") ? Outcome.NOT_APPLIED : Outcome.UNKNOWN)
                         .toResponse()));
+    }
+
+    /** Asks a member's API on behalf of a request, with that request's token. */
+    CompletableFuture<HttpResponse<byte[]>> get(Request request, ClusterMember member, String path, Duration timeout) {
+        HttpRequest.Builder get = HttpRequest.newBuilder(URI.create(access.url(Api.http(member)) + path))
+                .timeout(timeout);
+        request.header("Authorization").ifPresent(token -> get.header("Authorization", token));
+        return client().sendAsync(get.build(), HttpResponse.BodyHandlers.ofByteArray());
     }
 
     private static Problem away(ClusterMember member, String why) {

@@ -105,6 +105,7 @@ public final class Cli {
                 .addSubcommand(new CacheCommand.Put(streams)));
         line.addSubcommand(new CommandLine(new ClusterCommand())
                 .addSubcommand(new ClusterCommand.Status(streams))
+                .addSubcommand(new CheckCommand(streams))
                 .addSubcommand(new MemberCommands.Add(streams))
                 .addSubcommand(new MemberCommands.Remove(streams))
                 .addSubcommand(new MemberCommands.Transfer(streams))

@@ -19,7 +19,7 @@ final class ClusterCommand {
     /** Empties a terminal; a file or pipe gets an empty line. */
     private static final String CLEAR = System.console() == null ? System.lineSeparator() : "\033[H\033[2J";
 
-    private static final String ROW = "%-12s %-10s %-6s %-6s %-22s %-22s %s%n";
+    private static final String ROW = "%-12s %-10s %-6s %-6s %-22s %-22s %-7s %s%n";
 
     @Mixin
     private CommonOptions common;
@@ -138,7 +138,7 @@ final class ClusterCommand {
 
     /** The members of an answer, one a line. */
     static void printMembers(Streams streams, JsonNode answer) {
-        streams.out().printf(Locale.ROOT, ROW, "ID", "ROLE", "LIVE", "VOTER", "ADDRESS", "HTTP", "CLIENTS");
+        streams.out().printf(Locale.ROOT, ROW, "ID", "ROLE", "LIVE", "VOTER", "ADDRESS", "HTTP", "CLIENTS", "RELEASE");
         for (JsonNode member : answer.path("members")) {
             streams.out()
                     .printf(
@@ -152,7 +152,10 @@ final class ClusterCommand {
                             member.path("http").asText().isEmpty()
                                     ? "-"
                                     : member.path("http").asText(),
-                            member.path("clients").asInt());
+                            member.path("clients").asInt(),
+                            member.path("release").asText().isEmpty()
+                                    ? "-"
+                                    : member.path("release").asText());
         }
     }
 }

@@ -236,6 +236,10 @@ final class CacheScenarios extends ContractScenarios {
     void healthAndSpecificationAreServed() {
         any().call("GET", "/health/live").is(200);
         any().call("GET", "/health/ready").is(200);
+        any().call("GET", "/health/ready?service=queues").is(200);
+        any().call("GET", "/health/ready?service=redis").is(400, "bad-request");
+        assertTrue(
+                any().call("GET", "/findings").is(200).body().at("/ready/locks").asBoolean());
         Answer yaml = any().call("GET", "/openapi.yaml").is(200);
         assertTrue(yaml.response().body().startsWith("openapi: 3.1.0"));
         Answer head = any().call("HEAD", "/openapi.yaml").is(200);

@@ -146,7 +146,8 @@ class KubernetesManifestTest {
         assertEquals("/health/live", container.at("/livenessProbe/httpGet/path").asText());
         assertEquals("/health/live", container.at("/startupProbe/httpGet/path").asText());
         assertEquals(
-                "/health/ready", container.at("/readinessProbe/httpGet/path").asText());
+                "/health/ready?service=locks",
+                container.at("/readinessProbe/httpGet/path").asText());
     }
 
     @ParameterizedTest

@@ -1,7 +1,7 @@
 package io.sinkron.examples.docs;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
@@ -17,11 +17,13 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The alerts and the dashboard beside the compose file ask for metrics that there are. */
 class MonitoringFilesTest {
     private static final Path FOLDER = Path.of("docker", "monitoring");
+    private static final Path PROMTOOL = Path.of("/usr/bin/promtool");
     private static final Pattern METRIC = Pattern.compile("\\b(?:sinkron|jvm)_[a-z_]+");
 
     @Test
@@ -40,6 +42,7 @@ class MonitoringFilesTest {
                 served = metrics(node);
             }
         }
+        served += "sinkron_certificate_expiry_timestamp_seconds"; // only with TLS; SecurityTest reads it
         TreeSet<String> missing = new TreeSet<>();
         for (Path file : List.of(
                 FOLDER.resolve("alerts.yml"),
@@ -60,22 +63,24 @@ class MonitoringFilesTest {
         return new String(new Api(node).handle(request).join().body(), StandardCharsets.UTF_8);
     }
 
+    @Tag("slow")
     @Test
-    void prometheusAcceptsItsFiles() throws Exception {
-        Path tool = Path.of("/usr/bin/promtool");
-        if (Files.isExecutable(tool)) {
-            for (List<String> check : List.of(
-                    List.of(
-                            "config",
-                            "--syntax-only",
-                            FOLDER.resolve("prometheus.yml").toString()),
-                    List.of("rules", FOLDER.resolve("alerts.yml").toString()))) {
-                ProcessBuilder command = new ProcessBuilder(tool.toString(), "check").redirectErrorStream(true);
-                command.command().addAll(check);
-                Process process = command.start();
-                String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-                assertTrue(process.waitFor() == 0, said);
-            }
-        }
+    void prometheusAcceptsItsFilesAndAlertsOnBadDays() throws Exception {
+        assumeTrue(Files.isExecutable(PROMTOOL), "no promtool: apt-get install prometheus");
+        promtool(
+                "check",
+                "config",
+                "--syntax-only",
+                FOLDER.resolve("prometheus.yml").toString());
+        promtool("check", "rules", FOLDER.resolve("alerts.yml").toString());
+        promtool("test", "rules", "src/test/resources/alerts-test.yml");
+    }
+
+    private static void promtool(String... arguments) throws Exception {
+        ProcessBuilder command = new ProcessBuilder(PROMTOOL.toString()).redirectErrorStream(true);
+        command.command().addAll(List.of(arguments));
+        Process process = command.start();
+        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, process.waitFor(), said);
     }
 }

@@ -153,6 +153,28 @@ class SecurityTest {
     }
 
     @Test
+    void theFindingsOfOtherMembersAreAskedForWithTheCallersToken() throws Exception {
+        assertEquals(401, status(0, "", "GET", "/findings", ""));
+        String findings =
+                call(0, "reader", "GET", "/findings?scope=cluster", "").body();
+        assertTrue(findings.contains("\"asked\":[\"n1\",\"n2\"]") && !findings.contains("data-missing"), findings);
+    }
+
+    @Test
+    void aMetricHasTheEndOfTheCertificate() throws Exception {
+        String name =
+                "sinkron_certificate_expiry_timestamp_seconds{kind=\"certificate\",subject=\"CN=test\",use=\"transport\"} ";
+        String line = call(0, "reader", "GET", "/metrics", "")
+                .body()
+                .lines()
+                .filter(each -> each.startsWith(name))
+                .findFirst()
+                .orElseThrow();
+        double days = (Double.parseDouble(line.substring(name.length())) - System.currentTimeMillis() / 1e3) / 86_400;
+        assertEquals(90, days, 1);
+    }
+
+    @Test
     void aRouteAsksForItsRole() throws Exception {
         assertEquals(200, status(0, "", "GET", "/health/live", ""));
         assertEquals(200, status(0, "", "GET", "/health/ready", ""));

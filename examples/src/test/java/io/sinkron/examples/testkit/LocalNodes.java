@@ -138,6 +138,16 @@ public final class LocalNodes implements AutoCloseable {
         return apis.get(0);
     }
 
+    /** Returns the library of one node. */
+    public Sinkron library(int index) {
+        return libraries.get(index);
+    }
+
+    /** Closes the HTTP port of a node, which stays a live member. */
+    public void closeApi(int index) {
+        servers.get(index).close();
+    }
+
     @Override
     public void close() {
         servers.forEach(HttpServer::close);

@@ -1,6 +1,20 @@
 package io.sinkron.examples.testkit;
 
+import io.sinkron.FreePorts;
+import io.sinkron.NodeId;
+import io.sinkron.examples.http.HttpLimits;
+import io.sinkron.examples.server.HostPort;
+import io.sinkron.examples.server.NodeConfig;
+import io.sinkron.examples.server.Security;
+import io.sinkron.examples.server.ServerNode;
+import io.sinkron.examples.server.StartException;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.condition.OS;
 import redis.embedded.RedisServer;
@@ -36,8 +50,38 @@ public final class LocalRedis implements AutoCloseable {
         return "redis://127.0.0.1:" + port;
     }
 
+    /** Starts a cluster of one server with this Redis, which the caller closes, and waits until it serves. */
+    public ServerNode startServer(Path directory) throws IOException, StartException {
+        NodeId id = NodeId.of("n1");
+        HostPort address = new HostPort("127.0.0.1", FreePorts.next());
+        ServerNode node = ServerNode.start(new NodeConfig(
+                NodeConfig.DEFAULT_CLUSTER,
+                id,
+                new NodeConfig.Member(
+                        new TreeMap<>(Map.of(id, address)),
+                        false,
+                        address,
+                        directory,
+                        Optional.of(uri()),
+                        "sinkron",
+                        64 << 20,
+                        Optional.empty(),
+                        true),
+                new HostPort("127.0.0.1", 0),
+                HttpLimits.DEFAULT,
+                Set.of(),
+                Security.NONE));
+        node.sinkron().awaitReady(Duration.ofMinutes(1));
+        return node;
+    }
+
+    /** Stops Redis. Idempotent. */
+    public void stop() throws IOException {
+        server.stop();
+    }
+
     @Override
     public void close() throws IOException {
-        server.stop();
+        stop();
     }
 }

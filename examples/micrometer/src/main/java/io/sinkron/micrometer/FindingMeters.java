@@ -1,0 +1,52 @@
+package io.sinkron.micrometer;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
+import io.sinkron.ServiceKind;
+import io.sinkron.Sinkron;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The findings by their codes, and the readiness of each service. Each of Sinkron's own codes always has a series, so
+ * that 0 differs from missing data. They read the node when they are asked, so they are right for a stopped node too.
+ */
+@NullMarked
+final class FindingMeters {
+    static final String HELP = "Findings of this node, by their code";
+
+    private FindingMeters() {}
+
+    static void register(Sinkron node, MeterRegistry registry) {
+        for (FindingCode code : FindingCode.values()) {
+            Gauge.builder(
+                            "sinkron.findings",
+                            node,
+                            at -> at.cluster().findings().stream()
+                                    .filter(code::matches)
+                                    .count())
+                    .description(HELP)
+                    .tags(tags(code.code(), code.severity()))
+                    .register(registry);
+        }
+        for (ServiceKind service : ServiceKind.values()) {
+            Gauge.builder("sinkron.service.ready", node, at -> at.cluster().isReady(service) ? 1 : 0)
+                    .description("Whether this node serves the service")
+                    .tag("service", service.name().toLowerCase(Locale.ROOT))
+                    .register(registry);
+        }
+    }
+
+    /** Whether a finding has the code of a foreign adapter, whose series comes and goes with it. */
+    static boolean isForeign(Finding finding) {
+        return Stream.of(FindingCode.values()).noneMatch(code -> code.matches(finding));
+    }
+
+    static Tags tags(String code, Finding.Severity severity) {
+        return Tags.of("code", code, "severity", severity.name().toLowerCase(Locale.ROOT));
+    }
+}

@@ -1,0 +1,83 @@
+# For `promtool test rules`: the alerts that fire in each situation, and no others.
+rule_files: [../../../docker/monitoring/alerts.yml]
+evaluation_interval: 15s
+tests:
+  - name: all is well
+    interval: 15s
+    input_series:
+      - {series: 'up{job="sinkron", instance="n1"}', values: 1x60}
+      - {series: 'up{job="sinkron", instance="n2"}', values: 1x60}
+      - {series: 'up{job="sinkron", instance="n3"}', values: 1x60}
+      - {series: 'sinkron_findings{instance="n1", code="redis-away", severity="critical"}', values: 0x60}
+      - {series: 'sinkron_service_ready{instance="n1", service="queues"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples: []
+  - name: all nodes are down
+    interval: 15s
+    input_series:
+      - {series: 'up{job="sinkron", instance="n1"}', values: 0x60}
+      - {series: 'up{job="sinkron", instance="n2"}', values: 0x60}
+      - {series: 'up{job="sinkron", instance="n3"}', values: 0x60}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="SinkronAllNodesDown", severity="critical"}', value: 1}
+  - name: service discovery has no node left
+    interval: 15s
+    input_series: []
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="SinkronAllNodesDown", severity="critical"}', value: 1}
+  - name: one node is down
+    interval: 15s
+    input_series:
+      - {series: 'up{job="sinkron", instance="n1"}', values: 1x60}
+      - {series: 'up{job="sinkron", instance="n2"}', values: 1x60}
+      - {series: 'up{job="sinkron", instance="n3"}', values: 0x60}
+      - {series: 'sinkron_findings{instance="n1", code="no-failure-tolerated", severity="warning"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="SinkronNodeDown", severity="warning"}', value: 1}
+          - {labels: '{alertname="SinkronNoSpareVoter", severity="warning"}', value: 1}
+  - name: Redis is away
+    interval: 15s
+    input_series:
+      - {series: 'up{job="sinkron", instance="n1"}', values: 1x60}
+      - {series: 'sinkron_findings{instance="n1", code="redis-away", severity="critical"}', values: 1x60}
+      - {series: 'sinkron_service_ready{instance="n1", service="queues"}', values: 0x60}
+      - {series: 'sinkron_service_ready{instance="n1", service="locks"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="SinkronNotReady", severity="warning"}', value: 1}
+          - {labels: '{alertname="SinkronServiceDown", severity="critical"}', value: 1}
+  - name: the state is full
+    interval: 15s
+    input_series:
+      - {series: 'up{job="sinkron", instance="n1"}', values: 1x60}
+      - {series: 'sinkron_findings{instance="n1", code="state-full", severity="error"}', values: 1x60}
+      - {series: 'sinkron_findings{instance="n1", code="state-filling", severity="warning"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="SinkronError", severity="critical"}', value: 1}
+          - {labels: '{alertname="SinkronStateNearlyFull", severity="warning"}', value: 1}
+  - name: a certificate ends soon
+    interval: 15s
+    input_series:
+      - {series: 'up{job="sinkron", instance="n1"}', values: 1x60}
+      - {series: 'sinkron_findings{instance="n1", code="certificate-expiring", severity="warning"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="SinkronWarning", severity="warning"}', value: 1}
