@@ -100,17 +100,20 @@ class FindingPromisesTest {
         SimulatedNode node = three.machine(2);
         node.crash(true);
         node.disk().wipe();
-        node.start(withoutFounders(node.options()));
+        three.pass(Duration.ofSeconds(10));
+        node.start(withFounders(node.options()));
         awaitMessage(2, FindingCode.NOT_JOINED);
         three.run(0, () -> cluster(0).addVoter("n3", ""));
         awaitExactly(2);
         awaitExactly(0);
     }
 
-    private static NodeOptions withoutFounders(NodeOptions from) {
+    private static NodeOptions withFounders(NodeOptions from, String... names) {
+        TreeMap<NodeId, String> founders = new TreeMap<>();
+        Stream.of(names).forEach(name -> founders.put(NodeId.of(name), ""));
         return new NodeOptions(
                 from.self(),
-                new TreeMap<>(),
+                founders,
                 from.seeds(),
                 from.weight(),
                 from.metadata(),
@@ -127,16 +130,15 @@ class FindingPromisesTest {
 
     @Test
     void foundersDifferUntilTheOddOneIsStartedWithTheRightList() {
-        List<NodeId> fewer = List.of(NodeId.of("n2"), NodeId.of("n3"));
         three = SimulatedNodes.starting(
-                options -> options.self().value().equals("n3") ? NodeOptions.of(options.self(), fewer) : options);
+                options -> options.self().value().equals("n3") ? withFounders(options, "n2", "n3") : options);
         three.pass(Duration.ofSeconds(1));
         assertTrue(awaitMessage(1, FindingCode.FOUNDERS_DIFFER).startsWith("[n3] were started with other members"));
 
         SimulatedNode odd = three.machine(2);
         odd.crash(true);
         odd.disk().wipe();
-        odd.start(NodeOptions.of(odd.id(), List.of(NodeId.of("n1"), NodeId.of("n2"), odd.id())));
+        odd.start(withFounders(odd.options(), "n1", "n2", "n3"));
         awaitExactly(1);
     }
 
