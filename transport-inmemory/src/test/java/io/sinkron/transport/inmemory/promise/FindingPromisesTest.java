@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -50,14 +51,23 @@ class FindingPromisesTest {
 
     private void awaitExactly(int node, FindingCode... codes) {
         Set<String> expected = Stream.of(codes).map(FindingCode::code).collect(Collectors.toSet());
-        three.until(() -> cluster(node).findings().stream()
-                .map(Finding::code)
-                .collect(Collectors.toSet())
-                .equals(expected));
+        await(
+                node,
+                found -> found.stream()
+                        .map(Finding::code)
+                        .collect(Collectors.toSet())
+                        .equals(expected));
+    }
+
+    private void await(int node, Predicate<List<Finding>> condition) {
+        for (int step = 0; step < 3_000 && !condition.test(cluster(node).findings()); step++) {
+            three.pass(Duration.ofMillis(10));
+        }
+        assertTrue(condition.test(cluster(node).findings()), cluster(node).findings()::toString);
     }
 
     private String awaitMessage(int node, FindingCode code) {
-        three.until(() -> cluster(node).findings().stream().anyMatch(code::matches));
+        await(node, found -> found.stream().anyMatch(code::matches));
         return cluster(node).findings().stream()
                 .filter(code::matches)
                 .findFirst()
@@ -101,7 +111,8 @@ class FindingPromisesTest {
         node.crash(true);
         node.disk().wipe();
         three.pass(Duration.ofSeconds(10));
-        node.start(withFounders(node.options()));
+        node.reconfigure(withFounders(node.options()));
+        node.start();
         awaitMessage(2, FindingCode.NOT_JOINED);
         three.run(0, () -> cluster(0).addVoter("n3", ""));
         awaitExactly(2);
@@ -138,7 +149,8 @@ class FindingPromisesTest {
         SimulatedNode odd = three.machine(2);
         odd.crash(true);
         odd.disk().wipe();
-        odd.start(withFounders(odd.options(), "n1", "n2", "n3"));
+        odd.reconfigure(withFounders(odd.options(), "n1", "n2", "n3"));
+        odd.start();
         awaitExactly(1);
     }
 
