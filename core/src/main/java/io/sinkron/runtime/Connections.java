@@ -1,6 +1,7 @@
 package io.sinkron.runtime;
 
 import io.sinkron.common.InvariantViolation;
+import io.sinkron.machine.client.BytesFlow;
 import io.sinkron.node.Input;
 import io.sinkron.node.Machine;
 import io.sinkron.node.NodeEffect;
@@ -61,6 +62,12 @@ final class Connections implements Connection.Listener {
     @Override
     public void received(Connection connection, Message message, int bytes) {
         link(connection).add(number -> new Input.Arrived(number, message, bytes), bytes);
+    }
+
+    @Override
+    public void progressed(Connection connection) {
+        received(connection, new BytesFlow(), 0);
+        mailbox.wake();
     }
 
     @Override

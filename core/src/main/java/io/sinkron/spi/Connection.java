@@ -8,6 +8,9 @@ import org.jspecify.annotations.NullMarked;
  * arrive in order and once each, until it breaks. It never recovers: the client makes a new one, and finds out there
  * what became of its calls.
  *
+ * <p>Sinkron's own TCP transport lets keepalives and short calls overtake long messages, where the protocol allows it.
+ * Other transports keep the order of all messages.
+ *
  * <p>A member gets connections from {@link Transport#serveClients}, a client from {@link Transport#connect}. No method
  * blocks, or throws for the state of the connection. They are called by one thread at a time, except {@link #reading}.
  */
@@ -64,6 +67,14 @@ public interface Connection {
          * @param bytes its encoded size, by which the receiver bounds what it holds
          */
         void received(Connection connection, Message message, int bytes);
+
+        /**
+         * Tells that bytes of a long message flow, in either direction. The node then doesn't take the other end for
+         * silent. A transport for slow links should call it several times a second while that lasts.
+         *
+         * @param connection where the bytes flow
+         */
+        default void progressed(Connection connection) {}
 
         /** Handles the messages that have arrived together, as {@link Transport.Receiver#receivedAll} does. */
         void receivedAll();

@@ -30,6 +30,7 @@ public final class ClientWire implements MessageCodec {
     private static final int CANCEL = 6;
     private static final int CONFIRM = 7;
     private static final int SUBSCRIBE = 8;
+    private static final int CONFIRM_EACH = 9;
 
     private static final int WELCOME = 32;
     private static final int STATUS = 33;
@@ -70,6 +71,9 @@ public final class ClientWire implements MessageCodec {
             out.u8(PING).signed(m.sentNanos());
         } else if (message instanceof ClientMessage.Confirm m) {
             out.u8(CONFIRM).varint(m.answers());
+        } else if (message instanceof ClientMessage.ConfirmEach m) {
+            out.u8(CONFIRM_EACH).count(m.ids().size());
+            m.ids().forEach(out::varint);
         } else if (message instanceof ClientMessage.Cancel m) {
             out.u8(CANCEL).varint(m.id());
         } else if (message instanceof ClientMessage.Hello m) {
@@ -153,6 +157,7 @@ public final class ClientWire implements MessageCodec {
                         ClientCallWire.readRequest(in));
             case CANCEL -> new ClientMessage.Cancel(sequence(in));
             case CONFIRM -> new ClientMessage.Confirm(sequence(in));
+            case CONFIRM_EACH -> new ClientMessage.ConfirmEach(in.list(1, ClientWire::sequence));
             case SUBSCRIBE -> new ClientMessage.Subscribe();
             case WELCOME -> new ClientMessage.Welcome(in.fixed64(), time(in), StatusWire.readStatus(in));
             case STATUS -> StatusWire.readStatus(in);

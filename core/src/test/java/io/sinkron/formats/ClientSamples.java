@@ -97,6 +97,7 @@ public final class ClientSamples {
                 new ClientMessage.AskGrants(),
                 new ClientMessage.Cancel(1),
                 new ClientMessage.Confirm(2),
+                new ClientMessage.ConfirmEach(List.of(1L, 300L)),
                 new ClientMessage.Subscribe()));
         return all;
     }

@@ -33,6 +33,9 @@ final class BorrowedLines {
     /** The last recall that isn't confirmed; 0 for none. */
     private long recalled;
 
+    /** The last recall of this connection. */
+    private long lastRecall;
+
     private long uses;
     private long usedNanos;
     private boolean isResting;
@@ -73,8 +76,19 @@ final class BorrowedLines {
         return line.read(true, context.clusterMillis());
     }
 
-    /** Takes a copy, in place of the coldest if there is no room. */
+    /**
+     * Takes a copy, in place of the coldest if there is no room. A copy that a recall has overtaken on the connection
+     * goes back, because that recall may have been its own. Loans and recalls share their numbers.
+     */
     void lent(Copy copy) {
+        if (copy.loan() < lastRecall) {
+            Line older = lines.get(copy.key());
+            if (older != null) {
+                drop(older);
+            }
+            send(new LoanMessage.Return(copy.key(), copy.loan()));
+            return;
+        }
         Line line = evictor.admit(copy.key());
         line.state = ControllerState.S;
         line.value = copy.value();
@@ -99,6 +113,7 @@ final class BorrowedLines {
     /** Drops a recalled copy, or all. The confirmation follows when the turn ends. */
     void recalled(Recall recall) {
         recalled = recall.number();
+        lastRecall = recalled;
         Line line = lines.get(recall.key());
         if (recall.key().isEmpty()) {
             dropAll();
@@ -145,6 +160,7 @@ final class BorrowedLines {
 
     /** Begins on a new connection, without a lease. */
     void connected() {
+        lastRecall = 0;
         isAsked = false;
         askNanos = context.now;
     }

@@ -48,6 +48,10 @@ public final class Lender {
     private static final int MAX_LISTENED = CacheMessage.Interest.MAX_REGIONS / 2;
     private static final int MAX_CURSORS = 16;
     private static final long MAX_TIMEOUT_NANOS = 3_600_000_000_000L;
+
+    /** The longest value of a put that returns to its client as a copy. A longer one would double the time on a slow link. */
+    private static final int MAX_ECHO_BYTES = 16 << 10;
+
     private static final long MILLION = 1_000_000;
 
     private final CacheNode cache;
@@ -373,6 +377,19 @@ public final class Lender {
         }
         forget(request);
         Client client = request.client;
+        if (request.ask.isBlind()
+                && answer instanceof CacheAnswer.Updated put
+                && CacheAnswer.valueBytes(put) > MAX_ECHO_BYTES) {
+            Answer brief = new CacheAnswer.Updated(
+                    put.key(),
+                    put.effect(),
+                    Optional.of(Bytes.EMPTY),
+                    put.version(),
+                    put.expiresAtMillis(),
+                    put.repeated());
+            reply(client, request.ask, brief, Optional.empty());
+            return;
+        }
         // The value of a write that has had its effect was sent by the client, so it has room.
         if (CacheAnswer.valueBytes(answer) > request.room) {
             reply(client, request.ask, new LoanMessage.TooLarge(CacheAnswer.valueBytes(answer)), Optional.empty());

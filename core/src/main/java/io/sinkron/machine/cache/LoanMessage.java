@@ -12,8 +12,8 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The messages between a client's cache and its member's. They arrive in order and once each, until their connection
- * breaks; nothing outlasts a connection. Immutable.
+ * The messages between a client's cache and its member's. They arrive once each, until their connection breaks;
+ * nothing outlasts a connection. They keep their order, but those of leases and recalls may overtake the others. Immutable.
  */
 @NullMarked
 public sealed interface LoanMessage extends Message {

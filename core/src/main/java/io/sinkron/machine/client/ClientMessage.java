@@ -15,8 +15,8 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A message between a client and its member, apart from those of the cache. A connection keeps the order and loses
- * nothing, so no message is repeated or acknowledged for that reason. Immutable.
+ * A message between a client and its member, apart from those of the cache. A connection loses nothing, so no
+ * message is repeated or acknowledged for that reason. It keeps the order within each {@code ClientStream}. Immutable.
  */
 @NullMarked
 public sealed interface ClientMessage extends Message {
@@ -54,6 +54,9 @@ public sealed interface ClientMessage extends Message {
 
     /** States that the client has the first so many {@link Answered} of this connection, and won't repeat their calls. */
     record Confirm(long answers) implements ClientMessage {}
+
+    /** Takes the place of {@link Confirm} from version 2 on, where answers overtake each other. It names their requests. */
+    record ConfirmEach(List<Long> ids) implements ClientMessage {}
 
     /** Asks for {@link Event}s. */
     record Subscribe() implements ClientMessage {}

@@ -68,6 +68,14 @@ final class ClientCommands implements Route {
 
     private long renewalCheckNanos;
 
+    /** The highest sequence that the member has answered, and when it last got further. */
+    private long lastAnswered;
+
+    private long answeredNanos;
+
+    /** Whether commands after {@link #lastAnswered} are not repeated at this moment. */
+    private boolean isPatient;
+
     ClientCommands(ClientOptions options, MemberLink link, Outputs outputs, long now) {
         this.self = options.self();
         this.link = link;
@@ -84,6 +92,7 @@ final class ClientCommands implements Route {
                 all.stateBudgetBytes());
         this.proposer = new Proposer(self, ClientIds.INCARNATION, limits, this, now);
         this.horizonNanos = now;
+        this.answeredNanos = now;
         this.renewalCheckNanos = now;
     }
 
@@ -114,6 +123,9 @@ final class ClientCommands implements Route {
         }
         Command command = decode(encoded);
         long sequence = command.id().sequence();
+        if (isPatient && sequence > lastAnswered && sequence <= lastSent) {
+            return Optional.of(true);
+        }
         long until = until(command, now);
         if (until < link.clusterMillis(now) && proposer.giveUp(command.id(), now)) {
             return Optional.of(true);
@@ -188,8 +200,10 @@ final class ClientCommands implements Route {
     /** Takes a message of the member; returns false if it is about something else. */
     boolean receive(Message message, long now) {
         if (message instanceof ClientMessage.Applied applied) {
+            reached(applied.sequence(), now);
             answered(id(applied.sequence()), applied.answer());
         } else if (message instanceof ClientMessage.Waiting waiting) {
+            reached(waiting.sequence(), now);
             proposer.waits(id(waiting.sequence()));
         } else if (message instanceof ClientMessage.WaitEnded ended) {
             CommandId acquire = id(ended.sequence());
@@ -207,6 +221,13 @@ final class ClientCommands implements Route {
             return false;
         }
         return true;
+    }
+
+    private void reached(long sequence, long now) {
+        if (sequence > lastAnswered) {
+            lastAnswered = sequence;
+            answeredNanos = now;
+        }
     }
 
     private CommandId id(long sequence) {
@@ -232,7 +253,10 @@ final class ClientCommands implements Route {
     void tick(long now) {
         proposer.waitsOver(now).forEach(acquire -> cancelWait(acquire, true, false, now));
         expire(now, now);
+        // While the answers get further, later commands wait for a slow link. Repetitions would only fill it.
+        isPatient = now - answeredNanos < NodeLimits.DEFAULT.resendNanos();
         proposer.resend(now);
+        isPatient = false;
         if (now - renewalCheckNanos >= 0) {
             renewalCheckNanos = now + RENEWAL_CHECK_NANOS;
             renew(now);

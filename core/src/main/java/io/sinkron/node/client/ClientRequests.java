@@ -17,6 +17,7 @@ import io.sinkron.spi.Message;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -69,7 +70,9 @@ final class ClientRequests {
     /** How many answers the present connection has brought. */
     private long answers;
 
-    private int unconfirmed;
+    /** The requests whose answers are still to be confirmed. */
+    private final List<Long> unconfirmed = new ArrayList<>();
+
     private long unconfirmedBytes;
     private long confirmAtNanos;
 
@@ -143,9 +146,9 @@ final class ClientRequests {
     /** Sends what is due. Call it in every turn. */
     void advance(long now) {
         expire(now);
-        if (unconfirmed >= CONFIRM_ANSWERS
+        if (unconfirmed.size() >= CONFIRM_ANSWERS
                 || unconfirmedBytes >= CONFIRM_BYTES
-                || (unconfirmed > 0 && now - confirmAtNanos >= 0)) {
+                || (!unconfirmed.isEmpty() && now - confirmAtNanos >= 0)) {
             confirm();
         }
         while (link.isOpen() && !held.isEmpty() && sentBytes < ClientLimits.OPEN_BYTES) {
@@ -185,9 +188,12 @@ final class ClientRequests {
     }
 
     private void confirm() {
-        unconfirmed = 0;
+        link.tell(
+                link.version() == ClientVersion.V1
+                        ? new ClientMessage.Confirm(answers)
+                        : new ClientMessage.ConfirmEach(List.copyOf(unconfirmed)));
+        unconfirmed.clear();
         unconfirmedBytes = 0;
-        link.tell(new ClientMessage.Confirm(answers));
     }
 
     /** Ends the wait of a receive. Other calls go on to their ends, as at a member. */
@@ -214,7 +220,7 @@ final class ClientRequests {
     boolean receive(Message message, long now) {
         if (message instanceof ClientMessage.Answered answered) {
             answers++;
-            awaitsConfirmation(answered.answer(), now);
+            awaitsConfirmation(answered.id(), answered.answer(), now);
             take(answered.id()).ifPresent(open -> answered(open, answered.answer(), now));
         } else if (message instanceof ClientMessage.Returned returned) {
             take(returned.id()).ifPresent(open -> again(open, returned.maybeDone(), true));
@@ -231,9 +237,10 @@ final class ClientRequests {
     }
 
     /** The member counts the same answers, so it returns no call for long. */
-    private void awaitsConfirmation(Answer answer, long now) {
+    private void awaitsConfirmation(long id, Answer answer, long now) {
         if (answer instanceof QueueAnswer.Enqueued || answer.heapBytes() >= ClientLimits.LONG_ANSWER_BYTES) {
-            confirmAtNanos = unconfirmed++ == 0 ? now + CONFIRM_NANOS : confirmAtNanos;
+            confirmAtNanos = unconfirmed.isEmpty() ? now + CONFIRM_NANOS : confirmAtNanos;
+            unconfirmed.add(id);
             unconfirmedBytes += answer.heapBytes();
         }
     }
@@ -354,7 +361,7 @@ final class ClientRequests {
 
     /** Takes the end of the connection. */
     void disconnected() {
-        if (unconfirmed > 0) {
+        if (!unconfirmed.isEmpty()) {
             confirm();
         }
         List<Open> open = List.copyOf(sent.values());
@@ -390,6 +397,6 @@ final class ClientRequests {
 
     long deadline(long far) {
         long first = deadlines.earliest(far);
-        return unconfirmed > 0 && confirmAtNanos - first < 0 ? confirmAtNanos : first;
+        return !unconfirmed.isEmpty() && confirmAtNanos - first < 0 ? confirmAtNanos : first;
     }
 }

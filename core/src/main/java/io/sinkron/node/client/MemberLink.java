@@ -9,6 +9,7 @@ import io.sinkron.cluster.View;
 import io.sinkron.common.ClientVersion;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cache.LoanMessage;
+import io.sinkron.machine.client.BytesFlow;
 import io.sinkron.machine.client.ClientLimits;
 import io.sinkron.machine.client.ClientMessage;
 import io.sinkron.node.NodeEffect;
@@ -233,6 +234,8 @@ final class MemberLink {
             statusIs(next, now);
         } else if (message instanceof ClientMessage.Leave leave) {
             move(leave.reason(), now);
+        } else if (message instanceof BytesFlow) {
+            replied(now);
         } else if (message instanceof ClientMessage.Pong pong) {
             replied(now);
             timeIs(pong.clusterMillis(), pong.sentNanos(), now);

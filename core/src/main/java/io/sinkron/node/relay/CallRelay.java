@@ -115,7 +115,7 @@ final class CallRelay {
         } else {
             answer(client, call.id(), answer);
             if (isLong || answer instanceof QueueAnswer.Enqueued) {
-                awaitConfirmation(client, id, isLong ? answer.heapBytes() : 0);
+                awaitConfirmation(call, isLong ? answer.heapBytes() : 0);
             }
         }
     }
@@ -137,23 +137,32 @@ final class CallRelay {
         client.tell(new ClientMessage.Answered(id, answer));
     }
 
-    private void awaitConfirmation(ServedClient client, long call, long bytes) {
-        client.unconfirmed.add(new ServedClient.Unconfirmed(client.answers, call, bytes));
+    private void awaitConfirmation(ServedClient.OpenCall call, long bytes) {
+        ServedClient client = call.client();
+        forget(client, call.id(), false);
+        client.unconfirmed.put(call.id(), new ServedClient.Unconfirmed(call.id(), client.answers, call.call(), bytes));
         client.unconfirmedBytes += bytes;
         if (client.unconfirmed.size() > 2 * ClientLimits.OPEN_CALLS) {
-            forgetOldest(client, false);
+            forget(client, oldest(client).id(), false);
         }
     }
 
-    private void forgetOldest(ServedClient client, boolean hasArrived) {
-        ServedClient.Unconfirmed oldest = client.unconfirmed.remove();
-        client.unconfirmedBytes -= oldest.bytes();
-        host.confirm(oldest.call(), hasArrived);
+    private static ServedClient.Unconfirmed oldest(ServedClient client) {
+        return client.unconfirmed.values().iterator().next();
+    }
+
+    /** Stops waiting for the confirmation of a request's answer. */
+    void forget(ServedClient client, long id, boolean hasArrived) {
+        ServedClient.Unconfirmed answer = client.unconfirmed.remove(id);
+        if (answer != null) {
+            client.unconfirmedBytes -= answer.bytes();
+            host.confirm(answer.call(), hasArrived);
+        }
     }
 
     void confirmed(ServedClient client, long answers) {
-        while (!client.unconfirmed.isEmpty() && client.unconfirmed.getFirst().answer() <= answers) {
-            forgetOldest(client, true);
+        while (!client.unconfirmed.isEmpty() && oldest(client).answer() <= answers) {
+            forget(client, oldest(client).id(), true);
         }
     }
 
@@ -174,7 +183,7 @@ final class CallRelay {
         List<ServedClient.OpenCall> calls = List.copyOf(client.calls.values());
         client.calls.clear();
         calls.forEach(call -> host.cancel(call.call()));
-        client.unconfirmed.forEach(send -> host.confirm(send.call(), false));
+        client.unconfirmed.values().forEach(send -> host.confirm(send.call(), false));
         client.unconfirmed.clear();
     }
 }

@@ -4,7 +4,6 @@ import io.sinkron.NodeId;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.node.Outputs;
 import io.sinkron.spi.Message;
-import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
@@ -42,8 +41,8 @@ final class ServedClient {
     /** The commands that were passed on and not yet applied, by their sequences, the oldest first. */
     final LinkedHashMap<Long, Proposed> proposed = new LinkedHashMap<>();
 
-    /** The long answers, and those of sends, that the client may still lack; the oldest first. */
-    final ArrayDeque<Unconfirmed> unconfirmed = new ArrayDeque<>(0);
+    /** The long answers, and those of sends, that the client may still lack; by its ids, the oldest first. */
+    final Map<Long, Unconfirmed> unconfirmed = new LinkedHashMap<>();
 
     Stage stage = Stage.NEW;
     NodeId id = UNKNOWN;
@@ -77,7 +76,7 @@ final class ServedClient {
     record Proposed(int bytes, long atNanos) {}
 
     /** @param answer the number of the answer in its connection, from 1 */
-    record Unconfirmed(long answer, long call, long bytes) {}
+    record Unconfirmed(long id, long answer, long call, long bytes) {}
 
     ServedClient(long connection, String address, int version, Outputs outputs) {
         this.connection = connection;

@@ -7,6 +7,7 @@ import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cache.LoanMessage;
+import io.sinkron.machine.client.BytesFlow;
 import io.sinkron.machine.client.ClientIds;
 import io.sinkron.machine.client.ClientLimits;
 import io.sinkron.machine.client.ClientMessage;
@@ -119,13 +120,17 @@ public final class ServedClients implements Outputs.Clients {
     }
 
     public void arrived(Input.Arrived arrived, long now) {
-        ServedClient client = connections.remove(arrived.connection());
-        if (client == null) {
+        ServedClient client = connections.get(arrived.connection());
+        Message message = arrived.message();
+        if (client == null || (client.stage == ServedClient.Stage.NEW && message instanceof BytesFlow)) {
             return;
         }
         client.heardNanos = now;
+        connections.remove(client.connection);
         connections.put(client.connection, client);
-        Message message = arrived.message();
+        if (message instanceof BytesFlow) {
+            return;
+        }
         if (client.stage == ServedClient.Stage.GREETED && message instanceof ClientMessage.Ping) {
             // The client only probes its connection; the welcome answers it.
             return;
@@ -156,6 +161,8 @@ public final class ServedClients implements Outputs.Clients {
             pong(client, ping, now);
         } else if (message instanceof ClientMessage.Confirm confirm) {
             calls.confirmed(client, confirm.answers());
+        } else if (message instanceof ClientMessage.ConfirmEach confirm) {
+            confirm.ids().forEach(id -> calls.forget(client, id, true));
         } else if (message instanceof ClientMessage.Cancel cancel) {
             calls.cancel(client, cancel.id());
         } else if (message instanceof ClientMessage.AskGrants && !client.hasAskedForGrants) {

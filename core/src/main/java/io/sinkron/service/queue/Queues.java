@@ -4,6 +4,7 @@ import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.Refusal;
+import io.sinkron.cluster.NodeStatus.MemberState;
 import io.sinkron.cluster.Ring;
 import io.sinkron.common.Arguments;
 import io.sinkron.machine.queue.QueueReply.Description;
@@ -250,8 +251,12 @@ public final class Queues implements QueueService, ClientQueues {
         QueueRequest request = new QueueRequest.Dequeue(
                 max, wait.toMillis(), HeldMessage.VISIBILITY.toMillis(), session, Kind.RESERVING);
         long asked = calls.platform().nanos();
-        Operation<Reservation.Result> call =
-                calls.begin(CallOptions.DEFAULT.timeout().plus(wait));
+        // A client's link may be slow, so that a long message takes most of its visibility to arrive.
+        boolean isClient = calls.port().status().memberState() == MemberState.CLIENT;
+        Operation<Reservation.Result> call = calls.begin(
+                isClient
+                        ? HeldMessage.VISIBILITY
+                        : CallOptions.DEFAULT.timeout().plus(wait));
         long id = call.send(
                 to(queue, request),
                 answer -> call.complete(new Reservation.Result(

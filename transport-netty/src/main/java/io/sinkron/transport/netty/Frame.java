@@ -26,6 +26,10 @@ record Frame(byte[] content) {
     static final byte PONG = 6;
     /** Refuses a start of a node; the body is the number of the latest one that is known, 8 bytes. */
     static final byte OUTNUMBERED = 7;
+    /** A part of a long message between a client and a member; the body is the multiplexer's tag and the bytes. */
+    static final byte PIECE = 8;
+    /** Answers the frames of a client's connection; the body is the group, a number of bytes and a time, 8 bytes each. */
+    static final byte ACKNOWLEDGEMENT = 9;
 
     /** The id of the only group. Each message has it, so that more groups can share a connection later. */
     static final byte GROUP = 0;
@@ -72,14 +76,14 @@ record Frame(byte[] content) {
         return out.writeByte(kind).writeBytes(body);
     }
 
-    /** Writes what comes before a message's own bytes. */
-    static void writeMessageHeader(ByteBuf out, CRC32C crc, byte[] message) {
+    /** Writes what comes before the rest of a body whose first byte is {@code first}. It reads the rest to its end. */
+    static void writeHeader(ByteBuf out, CRC32C crc, byte kind, byte first, ByteBuffer rest) {
+        out.writeInt(MIN_LENGTH + 1 + rest.remaining());
         crc.reset();
-        crc.update(MESSAGE);
-        crc.update(GROUP);
-        crc.update(message);
-        out.writeInt(MIN_LENGTH + 1 + message.length);
+        crc.update(kind);
+        crc.update(first);
+        crc.update(rest);
         out.writeInt((int) crc.getValue());
-        out.writeByte(MESSAGE).writeByte(GROUP);
+        out.writeByte(kind).writeByte(first);
     }
 }

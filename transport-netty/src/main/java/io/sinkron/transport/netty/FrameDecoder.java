@@ -29,6 +29,15 @@ final class FrameDecoder extends ByteToMessageDecoder {
         return internalBuffer().capacity();
     }
 
+    /** Moves the beginning of the next frame to the front, or an endless stream would let the buffer grow to several reads. */
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {
+        if (internalBuffer().readerIndex() > 0 && internalBuffer().refCnt() == 1) {
+            internalBuffer().discardReadBytes();
+        }
+        super.channelReadComplete(ctx);
+    }
+
     @Override
     protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) throws BadFrameException {
         if (in.readableBytes() < Frame.LENGTH_BYTES) {

@@ -3,6 +3,7 @@ package io.sinkron.transport.netty;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
 
@@ -36,8 +37,13 @@ final class Packer {
 
     /** @param waitingBytes about how much is to be written, this message and those after it */
     void add(byte[] message, long waitingBytes) {
-        boolean copies = message.length <= COPY_BYTES;
-        int needed = Frame.MESSAGE_OVERHEAD + (copies ? message.length : 0);
+        add(Frame.MESSAGE, Frame.GROUP, message, 0, message.length, waitingBytes);
+    }
+
+    /** Adds a frame whose body is the byte {@code first} and a part of an array. */
+    void add(byte kind, byte first, byte[] bytes, int offset, int size, long waitingBytes) {
+        boolean copies = size <= COPY_BYTES;
+        int needed = Frame.MESSAGE_OVERHEAD + (copies ? size : 0);
         if (chunk != null && chunk.writableBytes() < needed) {
             writeChunk();
         }
@@ -45,15 +51,15 @@ final class Packer {
             int capacity = copies ? (int) Math.min(CHUNK_BYTES, Math.max(needed, waitingBytes)) : needed;
             chunk = channel.alloc().buffer(capacity, capacity);
         }
-        Frame.writeMessageHeader(chunk, crc, message);
+        Frame.writeHeader(chunk, crc, kind, first, ByteBuffer.wrap(bytes, offset, size));
         if (copies) {
-            chunk.writeBytes(message);
+            chunk.writeBytes(bytes, offset, size);
             return;
         }
         writeChunk();
-        for (int from = 0; from < message.length; from += CHUNK_BYTES) {
-            int length = Math.min(CHUNK_BYTES, message.length - from);
-            write(Unpooled.wrappedBuffer(message, from, length));
+        for (int from = 0; from < size; from += CHUNK_BYTES) {
+            int length = Math.min(CHUNK_BYTES, size - from);
+            write(Unpooled.wrappedBuffer(bytes, offset + from, length));
         }
     }
 

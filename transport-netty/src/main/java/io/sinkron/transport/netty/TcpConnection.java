@@ -9,24 +9,28 @@ import io.sinkron.spi.Connection;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.Message;
 import io.sinkron.transport.netty.QuietLog.Subject;
+import io.sinkron.wire.ClientStream;
+import io.sinkron.wire.Multiplexer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Either end of a connection between a client and a member. After the handshake it carries messages and nothing else:
- * the two ends watch each other's silence themselves, so an idle connection has no timer.
+ * Either end of a connection between a client and a member. After the handshake it carries the frames of a
+ * {@link Multiplexer}. The two ends watch each other's silence themselves, so an idle connection has no timer.
  *
  * <p>The methods of {@link Connection} belong to one thread at a time; all else happens on the connection's event loop.
  */
 @NullMarked
 @SuppressWarnings("FutureReturnValueIgnored") // a channel reports its failures to its handlers
 final class TcpConnection implements Connection, Backlog.Holder {
-    /** The heap that a queued message takes beside its bytes. */
-    private static final int QUEUED_OVERHEAD = 24;
+    /** The least time between two reports that bytes flow. */
+    private static final long PROGRESS_NANOS = 20_000_000;
 
     private final Connections shared;
     private final EventLoop loop;
@@ -34,13 +38,18 @@ final class TcpConnection implements Connection, Backlog.Holder {
     private volatile int version;
 
     /** The sender's: the messages since the last flush. */
-    private ArrayDeque<byte[]> batch = new ArrayDeque<>(1);
+    private List<Outgoing> batch = new ArrayList<>(1);
 
-    private ArrayDeque<byte[]> queue = new ArrayDeque<>(1);
-    private long queuedBytes;
     private @Nullable Channel channel;
-    private @Nullable Packer packer;
+
+    /** Null before the handshake's end, and after the connection's. */
+    private @Nullable Writer writer;
+
+    private long progressedNanos = System.nanoTime() - PROGRESS_NANOS;
     private boolean isOver;
+
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Outgoing(ClientStream stream, byte[] bytes) {}
 
     TcpConnection(Connections shared, EventLoop loop, String address) {
         this.shared = shared;
@@ -59,16 +68,16 @@ final class TcpConnection implements Connection, Backlog.Holder {
         if (bytes.length > allowed) {
             shared.backlog().close(this);
             drop("a message has " + bytes.length + " bytes, allowed are " + allowed);
-        } else if (shared.backlog().add(this, QUEUED_OVERHEAD + Frame.MESSAGE_OVERHEAD + bytes.length)) {
-            batch.add(bytes);
+        } else if (shared.backlog().add(this, Multiplexer.QUEUED_BYTES + bytes.length)) {
+            batch.add(new Outgoing(ClientStream.of(message), bytes));
         }
     }
 
     @Override
     public void flush() {
         if (!batch.isEmpty()) {
-            ArrayDeque<byte[]> ready = batch;
-            batch = new ArrayDeque<>(1);
+            List<Outgoing> ready = batch;
+            batch = new ArrayList<>(1);
             run(() -> take(ready));
         }
     }
@@ -85,7 +94,13 @@ final class TcpConnection implements Connection, Backlog.Holder {
     @Override
     public void close(String reason) {
         flush();
-        run(() -> end(reason));
+        run(() -> {
+            if (writer != null) {
+                writer.streams.finish();
+                writer.drain();
+            }
+            end(reason);
+        });
     }
 
     @Override
@@ -134,7 +149,8 @@ final class TcpConnection implements Connection, Backlog.Holder {
         Channel opened = handshake.channel();
         channel = opened;
         version = agreed;
-        packer = new Packer(opened, bytes -> shared.backlog().add(this, -bytes), () -> {});
+        long maxMessageBytes = Frame.maxMessageBytes(shared.sockets().options().maxFrameBytes());
+        writer = new Writer(opened, new Multiplexer(agreed, maxMessageBytes));
         // One read in each round of the loop, so that a flood waits for the other sockets.
         opened.config()
                 .<MaxMessagesRecvByteBufAllocator>getRecvByteBufAllocator()
@@ -153,7 +169,7 @@ final class TcpConnection implements Connection, Backlog.Holder {
             return;
         }
         isOver = true;
-        queue = new ArrayDeque<>(1);
+        writer = null;
         shared.backlog().close(this);
         if (channel != null) {
             channel.close();
@@ -161,41 +177,89 @@ final class TcpConnection implements Connection, Backlog.Holder {
         shared.tell(listener -> listener.closed(this, reason));
     }
 
-    private void take(ArrayDeque<byte[]> messages) {
-        if (isOver) {
-            return;
+    private void take(List<Outgoing> messages) {
+        if (writer != null) {
+            long now = System.nanoTime();
+            for (Outgoing message : messages) {
+                writer.streams.add(message.stream, message.bytes, now);
+            }
+            writer.drain();
         }
-        for (byte[] message : messages) {
-            queuedBytes += Frame.MESSAGE_OVERHEAD + message.length;
-        }
-        if (queue.isEmpty()) {
-            queue = messages; // a deque never shrinks, so the one of a burst is not kept
-        } else {
-            queue.addAll(messages);
-        }
-        drain();
     }
 
-    private void drain() {
-        if (channel == null || packer == null || queue.isEmpty()) {
-            return;
+    private void progressed() {
+        long now = System.nanoTime();
+        if (!isOver && now - progressedNanos >= PROGRESS_NANOS) {
+            progressedNanos = now;
+            shared.tell(listener -> listener.progressed(this));
         }
-        long taken = 0;
-        while (!queue.isEmpty() && channel.isWritable()) {
-            byte[] message = queue.remove();
-            packer.add(message, queuedBytes);
-            queuedBytes -= Frame.MESSAGE_OVERHEAD + message.length;
-            taken++;
+    }
+
+    /** Writes the frames that may leave, as far as the socket has room. */
+    private final class Writer implements Multiplexer.Frames {
+        final Multiplexer streams;
+        private final Channel socket;
+        private final Packer packer;
+        private long packedBytes;
+
+        /** A write that fills the socket calls {@link #drain} again, in the middle of a frame. */
+        private boolean isPacking;
+
+        Writer(Channel socket, Multiplexer streams) {
+            this.socket = socket;
+            this.streams = streams;
+            this.packer = new Packer(
+                    socket, bytes -> shared.backlog().add(TcpConnection.this, -bytes), TcpConnection.this::progressed);
         }
-        if (taken > 0) {
-            shared.backlog().add(this, -taken * QUEUED_OVERHEAD);
-            packer.flush();
+
+        void drain() {
+            if (isPacking) {
+                return;
+            }
+            long now = System.nanoTime();
+            long held = streams.heldBytes();
+            boolean hasMore = true;
+            isPacking = true;
+            while (hasMore && socket.isWritable()) {
+                hasMore = streams.next(this, now);
+            }
+            isPacking = false;
+            if (packedBytes > 0) {
+                shared.backlog().add(TcpConnection.this, packedBytes + streams.heldBytes() - held);
+                packedBytes = 0;
+                packer.flush();
+            }
+        }
+
+        @Override
+        public void message(byte[] message) {
+            pack(Frame.MESSAGE, Frame.GROUP, message, 0, message.length);
+        }
+
+        @Override
+        public void piece(byte tag, byte[] message, int from, int length) {
+            pack(Frame.PIECE, tag, message, from, length);
+        }
+
+        @Override
+        public void acknowledgement(long total, long nanos) {
+            ByteBuffer numbers =
+                    ByteBuffer.allocate(2 * Long.BYTES).putLong(total).putLong(nanos);
+            pack(Frame.ACKNOWLEDGEMENT, Frame.GROUP, numbers.array(), 0, 2 * Long.BYTES);
+        }
+
+        private void pack(byte kind, byte first, byte[] bytes, int from, int length) {
+            packedBytes += Frame.MESSAGE_OVERHEAD + length;
+            packer.add(kind, first, bytes, from, length, Frame.MESSAGE_OVERHEAD + length + streams.heldBytes());
         }
     }
 
     private final class Reader extends SimpleChannelInboundHandler<Frame> {
         private final FrameDecoder decoder;
         private long countedBytes;
+
+        /** Whether the present read has completed a frame. */
+        private boolean hasFrame = true;
 
         Reader(FrameDecoder decoder) {
             this.decoder = decoder;
@@ -204,13 +268,39 @@ final class TcpConnection implements Connection, Backlog.Holder {
         @Override
         protected void channelRead0(ChannelHandlerContext ctx, Frame frame)
                 throws BadFrameException, MalformedMessageException {
-            if (isOver) {
+            if (writer == null) {
                 return;
             }
-            if (frame.kind() != Frame.MESSAGE) {
+            hasFrame = true;
+            Multiplexer streams = writer.streams;
+            if (frame.kind() == Frame.MESSAGE) {
+                ByteBuffer message = frame.message();
+                streams.message(message.remaining());
+                deliver(message);
+            } else if (frame.kind() == Frame.PIECE && frame.body().hasRemaining()) {
+                piece(streams, frame.body());
+            } else if (frame.kind() == Frame.ACKNOWLEDGEMENT && frame.message().remaining() == 2 * Long.BYTES) {
+                ByteBuffer numbers = frame.message();
+                if (streams.acknowledged(numbers.getLong(), numbers.getLong(), System.nanoTime())) {
+                    progressed();
+                }
+            } else {
                 throw new BadFrameException("a frame of kind " + frame.kind() + " after the handshake");
             }
-            ByteBuffer body = frame.message();
+        }
+
+        private void piece(Multiplexer streams, ByteBuffer body) throws MalformedMessageException {
+            long held = streams.heldBytes();
+            Optional<ByteBuffer> message = streams.piece(body.get(), body);
+            shared.backlog().add(TcpConnection.this, streams.heldBytes() - held);
+            if (message.isPresent()) {
+                deliver(message.get());
+            } else {
+                progressed();
+            }
+        }
+
+        private void deliver(ByteBuffer body) throws MalformedMessageException {
             int bytes = body.remaining();
             Message message = shared.context().codec().decode(body, version);
             shared.received(loop);
@@ -226,11 +316,18 @@ final class TcpConnection implements Connection, Backlog.Holder {
                 shared.backlog().add(TcpConnection.this, held - countedBytes);
                 countedBytes = held;
             }
+            if (!hasFrame && held > 0) {
+                progressed();
+            }
+            hasFrame = false;
+            channelWritabilityChanged(ctx);
         }
 
         @Override
         public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-            drain();
+            if (writer != null) {
+                writer.drain();
+            }
         }
 
         @Override

@@ -130,6 +130,10 @@ class BadClientTest {
                 RawPeer.frame(Frame.MESSAGE, new byte[3]),
                 RawPeer.frame(Frame.MESSAGE, new byte[] {1, 0, 0, 0, 0, 0, 0, 0, 0}),
                 RawPeer.frame(Frame.PING, new byte[0]),
+                RawPeer.frame(Frame.PIECE, new byte[0]),
+                RawPeer.frame(Frame.PIECE, new byte[] {9, 0}),
+                RawPeer.frame(Frame.ACKNOWLEDGEMENT, new byte[3]),
+                RawPeer.frame(Frame.ACKNOWLEDGEMENT, new byte[17]),
                 RawPeer.frame(Frame.HELLO, RawPeer.hello("cluster", "n2", 1, "n1")));
         for (byte[] input : inputs) {
             try (RawPeer peer = RawPeer.client(address)) {

@@ -21,6 +21,9 @@ final class Ends implements Connection.Listener {
     final List<String> faults = new CopyOnWriteArrayList<>();
     final AtomicInteger open = new AtomicInteger();
 
+    /** How often bytes of a long message were reported. */
+    final AtomicInteger progress = new AtomicInteger();
+
     /** The messages that {@link #receivedAll} has yet to follow. */
     final AtomicInteger unhandled = new AtomicInteger();
 
@@ -89,6 +92,12 @@ final class Ends implements Connection.Listener {
         check(bytes == Long.BYTES + note.body().size(), "a wrong size");
         unhandled.incrementAndGet();
         end.notes.add(note);
+    }
+
+    @Override
+    public void progressed(Connection connection) {
+        check(end(connection).isOpened && !end(connection).isClosed, "progress of a connection that is not open");
+        progress.incrementAndGet();
     }
 
     @Override

@@ -108,6 +108,9 @@ final class Applications implements ApplicationWorkload {
                 .clientNodes()
                 .forEach(client ->
                         client.distance(Duration.ofMillis(distances.chance(0.3) ? 0 : distances.nextInt(30))));
+        if (habits.contains(Habit.SLOW_LINKS)) {
+            limitRates(environment);
+        }
         lifeCycle = new LifeCycle(run);
         Caches caches = new Caches(run);
         Ledger jobs = new Ledger(run, "jobs");
@@ -120,8 +123,19 @@ final class Applications implements ApplicationWorkload {
         add(Habit.OWN_STORE, new OwnStore(run, caches));
         add(Habit.NAMES_USED_ONCE, new NamesUsedOnce(run, caches));
         add(Habit.ODD_ARGUMENTS, new OddCalls(run, caches));
+        if (!habits.contains(Habit.SMALL_BUDGET)) {
+            add(Habit.SLOW_LINKS, new Exporting());
+        }
         activities.add(caches);
         activities.add(lifeCycle);
+    }
+
+    /** The members share one log, in which all calls wait for the exports. So their links have 30 Mbit/s at least. */
+    private static void limitRates(Environment environment) {
+        SeededRandom rates = environment.random().split("rates");
+        List<Integer> megabits = List.of(1, 1, 2, 8, 30, 100, 1_000);
+        environment.clientNodes().forEach(client -> client.rate(megabits.get(rates.nextInt(megabits.size()))));
+        environment.nodes().forEach(member -> environment.node(member).rate(megabits.get(rates.nextInt(4, 7))));
     }
 
     private void add(Habit habit, Activity activity) {

@@ -56,6 +56,8 @@ enum Habit {
     CLIENTS(0.5),
     /** The connections of clients break, while all processes and links are well. */
     BROKEN_CONNECTIONS(0.4),
+    /** Links have rates from 1 to 1,000 Mbit/s, and clients fill theirs with long values and floods of short ones. */
+    SLOW_LINKS(0.4),
     /** The members of clients crash, one at a time. It takes the place of all else that ends a member. */
     DYING_MEMBERS(0.2),
     /** Nodes crash, pause and are cut off. */

@@ -1,5 +1,6 @@
 package io.sinkron.transport.inmemory.sim.world;
 
+import io.sinkron.machine.client.BytesFlow;
 import io.sinkron.node.Input;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.spi.Connection;
@@ -55,6 +56,11 @@ final class NumberedConnections implements Connection.Listener {
     @Override
     public void received(Connection connection, Message message, int bytes) {
         mailbox.accept(new Input.Arrived(numberOf(connection), message, bytes));
+    }
+
+    @Override
+    public void progressed(Connection connection) {
+        received(connection, new BytesFlow(), 0);
     }
 
     @Override

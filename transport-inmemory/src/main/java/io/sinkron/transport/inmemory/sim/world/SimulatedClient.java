@@ -41,7 +41,7 @@ public final class SimulatedClient extends SimulatedHost {
 
     /** Makes each message to and from this client take longer, as for a client in another zone. */
     public void distance(Duration oneWay) {
-        world.network().connections().distance(id(), oneWay.toNanos());
+        world.network().access().distance(id(), oneWay);
     }
 
     @Override

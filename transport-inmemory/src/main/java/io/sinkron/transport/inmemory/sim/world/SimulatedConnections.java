@@ -5,7 +5,9 @@ import io.sinkron.spi.Connection;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.Message;
 import io.sinkron.spi.Message.MessageCodec;
+import io.sinkron.wire.ClientStream;
 import io.sinkron.wire.ClientWire;
+import io.sinkron.wire.Multiplexer;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -15,12 +17,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The connections between clients and members, which behave as those of TCP do. Messages pass through the codec and
- * arrive in order. A lost packet delays all that follow it, and a cut link is silent until it works again. The
+ * the {@link Multiplexer}, whose frames arrive in order, at the rate of the link. A lost packet delays all that follow it, and a cut link is silent until it works again. The
  * operating system closes the connections of a killed process; those of a machine without power stay silent until the
  * machine is back and gets a packet. Not thread-safe.
  */
@@ -33,15 +36,16 @@ public final class SimulatedConnections {
     /** How long the operating system tries to deliver the packets of a closed connection. */
     private static final long LINGER_NANOS = 30_000 * MILLI;
 
-    /** The most bytes that wait in one direction, unless they are a single message. */
-    private static final int MOST_BYTES = 16 << 20;
+    /** The most bytes that wait in one direction. */
+    private static final int MOST_BYTES = 64 << 20;
 
     private final MessageCodec codec = new ClientWire();
     private final Scheduler scheduler;
     private final Recorder recorder;
     private final Links links;
+    private final AccessLinks access;
     private final Map<NodeId, Side> sides = new HashMap<>();
-    private final Map<NodeId, Long> distances = new HashMap<>();
+    private final Map<String, Supplier<Optional<NodeId>>> routes = new HashMap<>();
     private final List<End> ends = new ArrayList<>();
 
     /** What connections need of the network. */
@@ -75,24 +79,31 @@ public final class SimulatedConnections {
         Connection.Listener listener();
     }
 
-    SimulatedConnections(Scheduler scheduler, Recorder recorder, Links links) {
+    SimulatedConnections(Scheduler scheduler, Recorder recorder, Links links, AccessLinks access) {
         this.scheduler = scheduler;
         this.recorder = recorder;
         this.links = links;
+        this.access = access;
     }
 
     void attach(NodeId node, Side side) {
         sides.put(node, side);
     }
 
-    /** Adds a delay to both directions of a client's connections. */
-    void distance(NodeId client, long nanos) {
-        distances.put(client, nanos);
+    /**
+     * Makes an address that of a balancer, a name with several addresses, or a firewall.
+     *
+     * @param choice picks the member of each new connection; none for a connection that gets no answer at all
+     */
+    public void route(String address, Supplier<Optional<NodeId>> choice) {
+        routes.put(address, choice);
     }
 
     /** Begins to connect a client to a member. */
     Connection connect(NodeId client, String address) {
-        Optional<NodeId> member = links.memberAt(address).filter(sides::containsKey);
+        Supplier<Optional<NodeId>> route = routes.get(address);
+        Optional<NodeId> member = (route == null ? links.memberAt(address) : route.get()).filter(sides::containsKey);
+        boolean isKnown = route != null || member.isPresent();
         End end = new End(client, member.orElse(client));
         ends.add(end);
         if (member.isPresent()) {
@@ -101,9 +112,9 @@ public final class SimulatedConnections {
             accepting.other = end;
             end.write(Packet.OPEN);
         }
-        scheduler.after(member.isPresent() ? CONNECT_TIMEOUT_NANOS : MILLI, () -> {
+        scheduler.after(isKnown ? CONNECT_TIMEOUT_NANOS : MILLI, () -> {
             if (!end.isOpen) {
-                end.close(member.isPresent() ? "connection timed out" : "unknown address " + address);
+                end.close(isKnown ? "connection timed out" : "unknown address " + address);
             }
         });
         return end;
@@ -146,30 +157,40 @@ public final class SimulatedConnections {
         return Objects.requireNonNull(sides.get(node));
     }
 
-    /** A message's bytes, or a step of the handshake or of the close. */
+    /** What an end does with a frame. */
+    private interface Frame {
+        void arriveAt(End end) throws MalformedMessageException;
+    }
+
+    /** A frame, or a step of the handshake or of the close. */
     private static final class Packet {
-        static final Packet OPEN = new Packet(new byte[0], null);
-        static final Packet ACCEPT = new Packet(new byte[0], null);
-        static final Packet CLOSE = new Packet(new byte[0], null);
+        static final Packet OPEN = new Packet(0, null);
+        static final Packet ACCEPT = new Packet(0, null);
+        static final Packet CLOSE = new Packet(0, null);
 
-        final byte[] bytes;
-        final @Nullable Message message;
+        final int bytes;
+        final @Nullable Frame frame;
 
-        Packet(byte[] bytes, @Nullable Message message) {
+        Packet(int bytes, @Nullable Frame frame) {
             this.bytes = bytes;
-            this.message = message;
+            this.frame = frame;
         }
     }
 
     private record UnderWay(Packet packet, long dueNanos) {}
 
     /** One end of a connection, with the packets that it has sent and the other end hasn't read. */
-    private final class End implements Connection {
+    private final class End implements Connection, Multiplexer.Frames {
         private final NodeId self;
         private final NodeId peer;
         private final Deque<UnderWay> under = new ArrayDeque<>();
+        private final Multiplexer streams = new Multiplexer(version(), MOST_BYTES);
         private @Nullable End other;
         private long bytesUnderWay;
+
+        /** When the link has sent all that was written. */
+        private long freeNanos;
+
         private boolean isOpen;
         private boolean isOver;
         private boolean isReading = true;
@@ -189,11 +210,54 @@ public final class SimulatedConnections {
             }
             byte[] bytes = codec.encode(message, version());
             recorder.hash().add(bytes);
-            if (!under.isEmpty() && bytesUnderWay + bytes.length > MOST_BYTES) {
+            if (bytesUnderWay + streams.heldBytes() + bytes.length > MOST_BYTES) {
                 close(peer + " reads too slowly");
             } else {
-                write(new Packet(bytes, message));
+                streams.add(ClientStream.of(message), bytes, scheduler.nowNanos());
+                drain();
             }
+        }
+
+        private void drain() {
+            boolean hasMore = !isOver;
+            while (hasMore) {
+                hasMore = streams.next(this, scheduler.nowNanos());
+            }
+        }
+
+        @Override
+        public void message(byte[] message) {
+            write(new Packet(Multiplexer.FRAME_BYTES + message.length, end -> {
+                end.streams.message(message.length);
+                end.received(ByteBuffer.wrap(message));
+            }));
+        }
+
+        @Override
+        public void piece(byte tag, byte[] message, int from, int length) {
+            recorder.marks().reached("message of a client's connection in pieces");
+            write(new Packet(Multiplexer.FRAME_BYTES + length, end -> {
+                Optional<ByteBuffer> whole = end.streams.piece(tag, ByteBuffer.wrap(message, from, length));
+                if (whole.isPresent()) {
+                    end.received(whole.get());
+                } else {
+                    side(peer).listener().progressed(end);
+                }
+            }));
+        }
+
+        @Override
+        public void acknowledgement(long total, long nanos) {
+            write(new Packet(Multiplexer.FRAME_BYTES + 2 * Long.BYTES, end -> {
+                if (end.streams.acknowledged(total, nanos, scheduler.nowNanos())) {
+                    side(peer).listener().progressed(end);
+                }
+            }));
+        }
+
+        private void received(ByteBuffer message) throws MalformedMessageException {
+            int bytes = message.remaining();
+            side(self).listener().received(this, codec.decode(message, version()), bytes);
         }
 
         @Override
@@ -210,6 +274,8 @@ public final class SimulatedConnections {
         @Override
         public void close(String reason) {
             if (!isOver) {
+                streams.finish();
+                drain();
                 write(Packet.CLOSE);
                 lose(reason);
             }
@@ -251,11 +317,11 @@ public final class SimulatedConnections {
 
         private void write(Packet packet) {
             if (other != null) {
-                long delay =
-                        links.delayNanos(self, peer) + distances.getOrDefault(self, distances.getOrDefault(peer, 0L));
-                under.add(new UnderWay(packet, scheduler.nowNanos() + delay));
-                bytesUnderWay += packet.bytes.length;
-                carryAfter(delay);
+                freeNanos = Math.max(freeNanos, scheduler.nowNanos()) + access.sendingNanos(self, peer, packet.bytes);
+                long dueNanos = freeNanos + links.delayNanos(self, peer) + access.distanceNanos(self, peer);
+                under.add(new UnderWay(packet, dueNanos));
+                bytesUnderWay += packet.bytes;
+                carryAfter(dueNanos - scheduler.nowNanos());
             }
         }
 
@@ -287,13 +353,13 @@ public final class SimulatedConnections {
                     return;
                 } else {
                     under.remove();
-                    bytesUnderWay -= next.packet().bytes.length;
+                    bytesUnderWay -= next.packet().bytes;
                     receiver.take(next.packet(), state);
                 }
             }
         }
 
-        @SuppressWarnings("ReferenceEquality") // the packets without a message are constants
+        @SuppressWarnings("ReferenceEquality") // the packets without a frame are constants
         private void take(Packet packet, State state) {
             if (isOver || state == State.KILLED) {
                 // The operating system answers with a reset.
@@ -303,8 +369,8 @@ public final class SimulatedConnections {
                 }
             } else if (packet == Packet.CLOSE) {
                 lose(peer + (isOpen ? " has closed the connection" : " refuses connections"));
-            } else if (packet.message != null) {
-                side(self).listener().received(this, decoded(packet), packet.bytes.length);
+            } else if (packet.frame != null) {
+                take(packet.frame);
             } else {
                 if (packet == Packet.OPEN) {
                     ends.add(this);
@@ -315,12 +381,13 @@ public final class SimulatedConnections {
             }
         }
 
-        private Message decoded(Packet packet) {
+        private void take(Frame frame) {
             try {
-                return codec.decode(ByteBuffer.wrap(packet.bytes), version());
+                frame.arriveAt(this);
             } catch (MalformedMessageException e) {
-                throw new Violation("G2 a message survives the codec", packet.message + " cannot be read", e);
+                throw new Violation("G2 a message survives the codec", self + " cannot read a frame of " + peer, e);
             }
+            drain();
         }
     }
 }

@@ -153,6 +153,11 @@ public abstract class SimulatedHost {
         world.network().connections().attach(id, new Side());
     }
 
+    /** Gives its link to the network a rate in Mbit/s. */
+    public final void rate(int megabitsPerSecond) {
+        world.network().access().rate(id, megabitsPerSecond);
+    }
+
     /** Its name. */
     public final NodeId id() {
         return id;

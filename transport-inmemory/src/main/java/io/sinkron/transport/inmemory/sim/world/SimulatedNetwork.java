@@ -72,6 +72,7 @@ public final class SimulatedNetwork {
     }
 
     private static final class LinkState {
+        private final LaneQueues lanes;
         private final SeededRandom random;
         private final Deque<Packet> remembered = new ArrayDeque<>();
         private final List<Packet> held = new ArrayList<>();
@@ -80,7 +81,8 @@ public final class SimulatedNetwork {
         private long extraNanos;
         private long lastArrivalNanos;
 
-        LinkState(SeededRandom random) {
+        LinkState(Scheduler scheduler, SeededRandom random) {
+            this.lanes = new LaneQueues(scheduler);
             this.random = random;
         }
     }
@@ -95,6 +97,7 @@ public final class SimulatedNetwork {
     private final Addresses addresses = new Addresses();
     private final Map<NodeId, Map<NodeId, Long>> incarnations = new TreeMap<>();
     private final Map<Link, LinkState> links = new TreeMap<>();
+    private final AccessLinks access = new AccessLinks();
     private final SimulatedConnections connections;
     private LinkQuality quality = LinkQuality.PERFECT;
 
@@ -106,12 +109,17 @@ public final class SimulatedNetwork {
         this.recorder = recorder;
         this.codec = codec;
         this.throughCodec = throughCodec;
-        this.connections = new SimulatedConnections(scheduler, recorder, new ClientLinks());
+        this.connections = new SimulatedConnections(scheduler, recorder, new ClientLinks(), access);
     }
 
     /** Returns the connections between clients and members. The faults of the links apply to them, too. */
     public SimulatedConnections connections() {
         return connections;
+    }
+
+    /** Returns the rates and distances of the machines' links. */
+    public AccessLinks access() {
+        return access;
     }
 
     /** Says where a node's messages go. */
@@ -278,6 +286,17 @@ public final class SimulatedNetwork {
     }
 
     private void underWay(LinkState link, Packet packet, long delayNanos) {
+        long sendingNanos = access.sendingNanos(packet.from, packet.to, packet.encoded.length);
+        long travelNanos = delayNanos + access.distanceNanos(packet.from, packet.to);
+        if (sendingNanos == 0) {
+            travel(link, packet, travelNanos);
+        } else if (!link.lanes.add(
+                packet.message.lane(), packet.encoded.length, sendingNanos, () -> travel(link, packet, travelNanos))) {
+            recorder.marks().reached("message lost to a full lane");
+        }
+    }
+
+    private void travel(LinkState link, Packet packet, long delayNanos) {
         if (link.clogged) {
             link.held.add(packet);
         } else {
@@ -351,7 +370,8 @@ public final class SimulatedNetwork {
     }
 
     private LinkState link(NodeId from, NodeId to) {
-        return links.computeIfAbsent(new Link(from, to), link -> new LinkState(random.split(from + ">" + to)));
+        return links.computeIfAbsent(
+                new Link(from, to), link -> new LinkState(scheduler, random.split(from + ">" + to)));
     }
 
     private final class ClientLinks implements SimulatedConnections.Links {

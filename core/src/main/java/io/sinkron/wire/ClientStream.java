@@ -1,0 +1,76 @@
+package io.sinkron.wire;
+
+import io.sinkron.Answer;
+import io.sinkron.machine.cache.LoanMessage;
+import io.sinkron.machine.client.ClientLimits;
+import io.sinkron.machine.client.ClientMessage;
+import io.sinkron.machine.client.ClientRequest;
+import io.sinkron.machine.lock.LockAnswer;
+import io.sinkron.spi.Message;
+import io.sinkron.spi.QueueAnswer;
+import io.sinkron.spi.QueueOp;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The streams that share a connection between a client and a member; see {@link Multiplexer}. Messages whose order
+ * matters have the same stream, or the earlier one is in {@link #CONTROL}.
+ */
+@NullMarked
+public enum ClientStream {
+    /** Signs of life, keepalives, leases, recalls and the status. No later message overtakes them. */
+    CONTROL,
+
+    /** Commands, short requests, and their answers. A cancellation follows its receive, and a loss its grant. */
+    CALLS,
+
+    /** The calls of caches, with their values, and the notices for listeners. */
+    CACHES,
+
+    /** Sent and received messages, long listings and events. */
+    BULK;
+
+    /** Returns the stream of a message. */
+    public static ClientStream of(Message message) {
+        if (message instanceof LoanMessage) {
+            boolean isOfLease = message instanceof LoanMessage.Renew
+                    || message instanceof LoanMessage.Lease
+                    || message instanceof LoanMessage.Release
+                    || message instanceof LoanMessage.Recall
+                    || message instanceof LoanMessage.Recalled;
+            return isOfLease ? CONTROL : CACHES;
+        } else if (message instanceof ClientMessage.Request request) {
+            return of(request.request());
+        } else if (message instanceof ClientMessage.Answered answered) {
+            return of(answered.answer());
+        } else if (message instanceof ClientMessage.Event
+                || message instanceof ClientMessage.Goodbye
+                || message.lane() == Message.Lane.BULK) {
+            return BULK;
+        }
+        boolean isControl = message instanceof ClientMessage.Ping
+                || message instanceof ClientMessage.Pong
+                || message instanceof ClientMessage.Hello
+                || message instanceof ClientMessage.Welcome
+                || message instanceof ClientMessage.Status
+                || message instanceof ClientMessage.Leave
+                || message.lane() == Message.Lane.CONTROL;
+        return isControl ? CONTROL : CALLS;
+    }
+
+    private static ClientStream of(ClientRequest request) {
+        if (request instanceof ClientRequest.KeepAlive) {
+            return CONTROL;
+        }
+        return request.operation().orElse(null) instanceof QueueOp.Enqueue ? BULK : CALLS;
+    }
+
+    /** Short deliveries stay behind long ones, so that a consumer sees the order of the queue. */
+    private static ClientStream of(Answer answer) {
+        if (answer instanceof LockAnswer.SessionOpened) {
+            return CONTROL;
+        }
+        boolean isDelivery = answer instanceof QueueAnswer.Received received
+                && !received.deliveries().isEmpty();
+        return isDelivery || answer.heapBytes() >= ClientLimits.LONG_ANSWER_BYTES ? BULK : CALLS;
+    }
+}

@@ -1,0 +1,90 @@
+package io.sinkron.transport.inmemory.sim.world;
+
+import io.sinkron.spi.Message.Lane;
+import java.util.ArrayDeque;
+import java.util.EnumMap;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The messages that wait for a link with a rate, in one direction between two members. As with TCP, each lane is a
+ * connection with a bounded buffer, and the lanes that have something to send get equal shares. Not thread-safe.
+ */
+@NullMarked
+final class LaneQueues {
+    private static final long MAX_BYTES = 64 << 20;
+
+    /** The longest turn of a lane: a packet at 1 Mbit/s. */
+    private static final long TURN_NANOS = 12_000_000;
+
+    private final Scheduler scheduler;
+    private final Map<Lane, Queue> lanes = new EnumMap<>(Lane.class);
+    private boolean isSending;
+
+    /** The {@link Queue#servedNanos} of the lane that had the last turn. */
+    private long servedNanos;
+
+    private record Waiting(int bytes, long nanos, Runnable sent) {}
+
+    private static final class Queue {
+        final ArrayDeque<Waiting> messages = new ArrayDeque<>();
+        long bytes;
+        long servedNanos;
+
+        /** For how long the first message has been sent. */
+        long doneNanos;
+    }
+
+    LaneQueues(Scheduler scheduler) {
+        this.scheduler = scheduler;
+    }
+
+    /**
+     * Queues a message; returns false if its lane is full.
+     *
+     * @param nanos for how long it occupies the link
+     * @param sent runs when its last byte has left
+     */
+    boolean add(Lane lane, int bytes, long nanos, Runnable sent) {
+        Queue queue = lanes.computeIfAbsent(lane, first -> new Queue());
+        if (queue.bytes + bytes > MAX_BYTES) {
+            return false;
+        }
+        queue.servedNanos = Math.max(queue.servedNanos, servedNanos);
+        queue.bytes += bytes;
+        queue.messages.add(new Waiting(bytes, nanos, sent));
+        if (!isSending) {
+            turn();
+        }
+        return true;
+    }
+
+    private void turn() {
+        Queue next = null;
+        for (Queue queue : lanes.values()) {
+            if (!queue.messages.isEmpty() && (next == null || queue.servedNanos < next.servedNanos)) {
+                next = queue;
+            }
+        }
+        isSending = next != null;
+        if (next != null) {
+            send(next);
+        }
+    }
+
+    private void send(Queue queue) {
+        Waiting first = queue.messages.getFirst();
+        long nanos = Math.min(TURN_NANOS, first.nanos - queue.doneNanos);
+        servedNanos = queue.servedNanos;
+        queue.servedNanos += nanos;
+        queue.doneNanos += nanos;
+        scheduler.after(nanos, () -> {
+            if (queue.doneNanos == first.nanos) {
+                queue.doneNanos = 0;
+                queue.bytes -= queue.messages.remove().bytes;
+                first.sent.run();
+            }
+            turn();
+        });
+    }
+}

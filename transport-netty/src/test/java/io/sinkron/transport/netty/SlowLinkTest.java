@@ -1,0 +1,56 @@
+package io.sinkron.transport.netty;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.sinkron.spi.Connection;
+import io.sinkron.spi.Message.Lane;
+import io.sinkron.spi.VersionRange;
+import io.sinkron.spi.contract.Note;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Long messages on a link that is far slower than the sockets at its ends. */
+@Timeout(120)
+class SlowLinkTest {
+    private static final Note LONG = Note.of(Lane.BULK, 1, 1_000_000);
+
+    @Test
+    void shortMessagesOvertakeALongOne() throws Exception {
+        try (Node member = Node.start("n1", Client.patient());
+                MeteredProxy link = new MeteredProxy(member.transport.localAddress());
+                Client client = new Client()) {
+            link.allow(10_000);
+            client.transport.connect(NettyTransportOptions.text(link.address()));
+            Connection atClient = client.ends.nextOpened();
+            Connection atMember = member.clients.nextOpened();
+            Client.send(atClient, LONG);
+            Node.await("bytes flow", () -> member.clients.progress.get() > 0);
+            Client.send(atClient, Note.of(Lane.CONTROL, 2, 10));
+            Client.send(atClient, Note.of(Lane.DATA, 3, 10));
+            link.allow(100_000);
+            assertEquals(Note.of(Lane.CONTROL, 2, 10), member.clients.nextNote(atMember));
+            assertEquals(Note.of(Lane.DATA, 3, 10), member.clients.nextNote(atMember));
+            Node.await("the sender sees them flow", () -> client.ends.progress.get() > 0);
+            link.allow(1_000_000);
+            assertEquals(LONG, member.clients.nextNote(atMember));
+        }
+    }
+
+    @Test
+    void theFirstVersionKeepsTheOrderAndItsBytesCountAsLife() throws Exception {
+        try (Node member = Node.start("n1", Client.patient());
+                MeteredProxy link = new MeteredProxy(member.transport.localAddress());
+                Client old = new Client(Client.patient(), ends -> ends.context("cluster", new VersionRange(1, 1)))) {
+            link.allow(500_000);
+            old.transport.connect(NettyTransportOptions.text(link.address()));
+            Connection atClient = old.ends.nextOpened();
+            Connection atMember = member.clients.nextOpened();
+            Client.send(atClient, LONG);
+            Client.send(atClient, Note.of(Lane.CONTROL, 2, 10));
+            Node.await("bytes flow", () -> member.clients.progress.get() > 0);
+            link.allow(600_000);
+            assertEquals(LONG, member.clients.nextNote(atMember));
+            assertEquals(Note.of(Lane.CONTROL, 2, 10), member.clients.nextNote(atMember));
+        }
+    }
+}
