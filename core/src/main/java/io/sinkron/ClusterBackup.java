@@ -1,12 +1,16 @@
 package io.sinkron;
 
 import io.sinkron.cluster.ClusterService;
+import io.sinkron.cluster.Configuration;
 import io.sinkron.wal.BackupDirectory;
 import io.sinkron.wal.FileDisk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -69,9 +73,44 @@ public final class ClusterBackup {
      * @throws IOException if the directory holds no backup, is damaged or is in use
      */
     public static ClusterRecovery.Plan restore(Path directory) throws IOException {
+        return ClusterRecovery.recover(open(directory));
+    }
+
+    /**
+     * Turns a saved backup into the data directory of one node of a cluster whose nodes share their options, as the
+     * pods of a StatefulSet do. Start the other nodes with empty directories. The restored node serves at once, and
+     * makes the others voters when all of them have caught up.
+     *
+     * <pre>{@code
+     * ClusterBackup.restore(directory, "n1", Map.of("n1", "10.0.0.1:7400", "n2", "10.0.0.2:7400", "n3", "10.0.0.3:7400"));
+     * }</pre>
+     *
+     * @param directory the backup; copy it first to keep it
+     * @param node the name of the node that gets the directory
+     * @param peers the names and addresses of all voters, as for {@link Sinkron.Builder#peers}; empty for the node alone
+     * @return the node's name, and where its log ends
+     * @throws IOException if the directory holds no backup, is damaged or is in use
+     * @throws IllegalArgumentException if a name is invalid, the peers lack the node, or there are more than 7
+     */
+    public static ClusterRecovery.Plan restore(Path directory, String node, Map<String, String> peers)
+            throws IOException {
+        NodeId self = NodeId.of(node);
+        Map<NodeId, String> voters = new TreeMap<>();
+        peers.forEach((name, address) -> voters.put(NodeId.of(name), address));
+        if (!voters.isEmpty() && !voters.containsKey(self)) {
+            throw new IllegalArgumentException("the node '" + node + "' is not among the peers " + voters.keySet());
+        }
+        if (voters.size() > Configuration.MAX_VOTERS) {
+            throw new IllegalArgumentException(
+                    voters.size() + " peers, allowed are at most " + Configuration.MAX_VOTERS);
+        }
+        return ClusterRecovery.recover(open(directory), Optional.of(self), voters);
+    }
+
+    private static FileDisk open(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             throw new IOException("'" + directory + "' is not a directory");
         }
-        return ClusterRecovery.recover(FileDisk.open(directory));
+        return FileDisk.open(directory);
     }
 }

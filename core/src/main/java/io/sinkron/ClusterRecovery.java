@@ -16,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.security.SecureRandom;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -75,7 +76,7 @@ public final class ClusterRecovery {
     public static Plan plan(Disk disk) throws IOException {
         try (LogInspector.Contents contents = LogInspector.open(disk)) {
             NodeId self = owner(disk, contents).node();
-            return plan(self, recovered(self, contents));
+            return plan(self, recovered(self, Map.of(), contents));
         }
     }
 
@@ -87,13 +88,22 @@ public final class ClusterRecovery {
      * @throws IOException as {@link #plan}, or if a write fails; then the recovery is to be run again
      */
     public static Plan recover(Disk disk) throws IOException {
+        return recover(disk, Optional.empty(), Map.of());
+    }
+
+    /**
+     * @param node the new name of the directory's node; empty to keep the name
+     * @param voters the addresses of the voters that the new cluster is to get; empty for none
+     */
+    static Plan recover(Disk disk, Optional<NodeId> node, Map<NodeId, String> voters) throws IOException {
         DirectoryOwner owner;
         RecoveredCluster made;
         try (LogInspector.Contents contents = LogInspector.open(disk)) {
-            owner = owner(disk, contents);
-            made = recovered(owner.node(), contents);
+            DirectoryOwner old = owner(disk, contents);
+            owner = new DirectoryOwner(node.orElse(old.node()), old.cluster());
+            made = recovered(owner.node(), voters, contents);
         }
-        try (LogStore store = new FileLogStore(disk, FileLogOptions.DEFAULT).ownedBy(owner.toString())) {
+        try (LogStore store = new FileLogStore(disk, FileLogOptions.DEFAULT).takenOverBy(owner.toString())) {
             LogStore.Recovered now = store.recover();
             long lastIndex = Math.max(
                     now.headers().lastIndex(),
@@ -121,10 +131,11 @@ public final class ClusterRecovery {
                         + " doesn't say whose it is: start its node once with this release, and stop it"));
     }
 
-    private static RecoveredCluster recovered(NodeId self, LogInspector.Contents log) throws IOException {
+    private static RecoveredCluster recovered(NodeId self, Map<NodeId, String> voters, LogInspector.Contents log)
+            throws IOException {
         try {
             long cluster = new SecureRandom().nextLong(1, Long.MAX_VALUE);
-            return RecoveredCluster.of(self, log.recovered(), log.entries(), cluster);
+            return RecoveredCluster.of(self, voters, log.recovered(), log.entries(), cluster);
         } catch (IllegalArgumentException empty) {
             throw new IOException(empty.getMessage(), empty);
         } catch (UncheckedIOException unreadable) {

@@ -55,6 +55,7 @@ public final class FileLogStore implements LogStore {
     static final int MAX_OWNER_BYTES = 256;
 
     private String owner = "";
+    private boolean isTakenOver;
     private int skippedStarts;
 
     private enum Stage {
@@ -108,6 +109,12 @@ public final class FileLogStore implements LogStore {
         return this;
     }
 
+    /** Sets the directory's owner in place of any other, for a log that becomes that of a new cluster. */
+    public FileLogStore takenOverBy(String name) {
+        isTakenOver = true;
+        return ownedBy(name);
+    }
+
     /**
      * Skips numbers before the next start. A random count separates a copy of the directory from the original:
      * otherwise the next starts of both would have the same number, and the other nodes would take them for one
@@ -150,7 +157,9 @@ public final class FileLogStore implements LogStore {
     private Recovered open(RecoveredLog log) throws IOException {
         warn(log);
         state = log.state();
-        if (!owner.isEmpty()) {
+        if (isTakenOver) {
+            state.ownedBy(owner);
+        } else if (!owner.isEmpty()) {
             // planted: start-02
             if (!state.owner().isEmpty() && !state.owner().equals(owner)) {
                 throw new ForeignDirectoryException(disk.describe(), state.owner(), owner);

@@ -8,6 +8,7 @@ public final class ForeignDirectoryException extends IOException {
 
     ForeignDirectoryException(String directory, String owner, String self) {
         super("the data directory " + directory + " belongs to " + owner + ", this is " + self
-                + ": give each node its own directory, or empty this one to start as a new node");
+                + ": give each node its own directory. If this one is a backup, restore it under this node's name"
+                + " (cluster restore --id). To start as a new node, use an empty directory");
     }
 }

@@ -11,9 +11,11 @@ import io.sinkron.spi.LogStore;
 import io.sinkron.spi.StoredSnapshot;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A cluster of one node, made from that node's log after a majority of the voters was lost for good. Immutable.
@@ -55,6 +57,16 @@ public final class RecoveredCluster {
      * @throws io.sinkron.common.InvariantViolation if the log has contents that this release doesn't know
      */
     public static RecoveredCluster of(NodeId self, LogStore.Recovered log, Iterator<LogEntry> entries, long cluster) {
+        return of(self, Map.of(), log, entries, cluster);
+    }
+
+    /**
+     * Makes a cluster that adds further voters by itself, once all of them have started with empty disks.
+     *
+     * @param voters the addresses of all its voters; empty for a cluster that stays alone
+     */
+    public static RecoveredCluster of(
+            NodeId self, Map<NodeId, String> voters, LogStore.Recovered log, Iterator<LogEntry> entries, long cluster) {
         Optional<StoredSnapshot> base = log.snapshot();
         ReplicatedState state = base.map(StateLoader::restore).orElseGet(ReplicatedState::new);
         Configuration previous = base.map(StoredSnapshot::config)
@@ -74,7 +86,7 @@ public final class RecoveredCluster {
             throw new IllegalArgumentException("the log of " + self + " is empty: there is nothing to recover");
         }
         long identity = log.hardState().identity();
-        Configuration alone = alone(new Server(self, identity), previous, cluster);
+        Configuration alone = alone(new Server(self, identity), voters, previous, cluster);
         long term = Math.max(log.hardState().term(), lastTerm) + 1;
         LogEntry first = new LogEntry(
                 state.appliedIndex() + 1,
@@ -153,14 +165,21 @@ public final class RecoveredCluster {
         };
     }
 
-    private static Configuration alone(Server self, Configuration previous, long cluster) {
+    private static Configuration alone(Server self, Map<NodeId, String> voters, Configuration previous, long cluster) {
         TreeMap<NodeId, String> address = new TreeMap<>(previous.addresses());
         address.keySet().retainAll(List.of(self.id()));
+        address.putAll(voters);
+        List<Server> learners = voters.keySet().stream()
+                .filter(voter -> !voter.equals(self.id()))
+                .map(voter -> new Server(voter, Server.UNKNOWN))
+                .toList();
         return new Configuration(
                 List.of(self),
                 List.of(),
-                List.of(),
-                List.of(),
+                learners,
+                learners.isEmpty()
+                        ? List.of()
+                        : Stream.concat(Stream.of(self), learners.stream()).toList(),
                 address,
                 cluster,
                 previous.settings(),

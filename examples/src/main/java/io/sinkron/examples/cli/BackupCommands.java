@@ -10,14 +10,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** The commands that save the replicated state of a running cluster, and make a cluster of what was saved. */
 final class BackupCommands {
@@ -160,20 +166,55 @@ final class BackupCommands {
         @Mixin
         private LogDirectory directory;
 
+        @Spec
+        private CommandSpec spec;
+
+        @Option(
+                names = "--id",
+                paramLabel = "ID",
+                converter = OptionValues.Name.class,
+                description = "The node that gets the directory. Default: the name in the backup.")
+        private @Nullable String id;
+
+        @Option(
+                names = "--peers",
+                paramLabel = "ID=HOST:PORT,...",
+                description = "With --id: all nodes, as for the server. The others start with empty directories, and"
+                        + " become voters by themselves.")
+        private @Nullable Peers peers;
+
         Restore(Streams streams) {
             this.streams = streams;
         }
 
         @Override
         public Integer call() throws IOException {
-            ClusterRecovery.Plan done = directory.use(ClusterRecovery::recover);
+            String node = id;
+            if (node == null && spec.commandLine().getParseResult().hasMatchedOption("--peers")) {
+                throw new ParameterException(spec.commandLine(), "Missing option '--id': --peers needs it");
+            }
+            Map<String, String> voters = new TreeMap<>();
+            if (node != null && peers != null) {
+                peers.addresses().forEach((name, address) -> voters.put(name.value(), address.toString()));
+            }
+            ClusterRecovery.Plan done = directory.use(disk -> {
+                try {
+                    return node == null
+                            ? ClusterRecovery.recover(disk)
+                            : ClusterBackup.restore(directory.path(), node, voters);
+                } catch (IllegalArgumentException wrong) {
+                    throw new ParameterException(
+                            spec.commandLine(), "Invalid value for option '--id': " + wrong.getMessage());
+                }
+            });
             streams.out()
                     .printf(
                             Locale.ROOT,
-                            "restored the state up to entry %d: start this directory as node %s, then add nodes with"
+                            "restored the state up to entry %d: start this directory as node %s, %s with"
                                     + " empty directories%n",
                             done.lastIndex(),
-                            done.node());
+                            done.node(),
+                            voters.size() > 1 ? "and the other peers" : "then add nodes");
             return 0;
         }
     }

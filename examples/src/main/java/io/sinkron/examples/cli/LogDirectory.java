@@ -24,6 +24,10 @@ final class LogDirectory {
         T with(FileDisk disk) throws IOException;
     }
 
+    Path path() {
+        return path;
+    }
+
     /** Creates no missing directory, and fails if a node is using the existing one. */
     <T> T use(Use<T> use) throws IOException {
         if (!Files.isDirectory(path)) {
