@@ -20,6 +20,7 @@ import io.sinkron.machine.raft.RaftMessage.ReadResponse;
 import io.sinkron.machine.raft.RaftMessage.TimeoutNow;
 import io.sinkron.machine.raft.RaftMessage.VoteRequest;
 import io.sinkron.machine.raft.RaftMessage.VoteResponse;
+import io.sinkron.machine.raft.TimeEstimate;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.Message;
@@ -127,6 +128,9 @@ public final class RaftWire {
             if (version >= FeatureLevel.V2) {
                 out.varint(m.promiseLeftNanos());
             }
+            if (version >= FeatureLevel.V3) {
+                out.varint(m.clusterAgeMillis());
+            }
         } else if (message instanceof TimeoutNow m) {
             begin(out, TIMEOUT_NOW, m);
         } else if (message instanceof ReadRequest m) {
@@ -205,7 +209,10 @@ public final class RaftWire {
                         in.bool(),
                         in.signed(),
                         number("clusterMillis", in),
-                        version >= FeatureLevel.V2 ? in.varint("promise", 0, MAX_PROMISE_NANOS) : 0);
+                        version >= FeatureLevel.V2 ? in.varint("promise", 0, MAX_PROMISE_NANOS) : 0,
+                        version >= FeatureLevel.V3
+                                ? in.varint("age", 0, TimeEstimate.UNCONFIRMED)
+                                : TimeEstimate.UNCONFIRMED);
             case APPEND_ENTRIES -> readAppend(term, in);
             case APPEND_ACCEPTED ->
                 new AppendAccepted(term, in.signed(), number("index", in), number("index", in), in.signed());

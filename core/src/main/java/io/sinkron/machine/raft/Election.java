@@ -58,6 +58,8 @@ final class Election {
      */
     static final long FOUNDING_ALONE_NANOS = Duration.ofMillis(2_500).toNanos();
 
+    private static final long NANOS_PER_MILLI = 1_000_000;
+
     private final RaftState state;
     private final RandomGenerator random;
     private long deadline;
@@ -71,7 +73,9 @@ final class Election {
     private Ballot ballot = new Ballot();
     private Founding founding;
     private long rounds;
-    private long votersMillis;
+    private long campaignedAt;
+    private TimeEstimate votersTime = TimeEstimate.NONE;
+    private long votersTimeAt;
     private final WallClocks wallClocks;
     private final Map<NodeId, Long> disks = new HashMap<>();
 
@@ -298,8 +302,9 @@ final class Election {
         }
         long identity = state.server().identity();
         long left = granted && request.campaign() != Campaign.TRANSFER ? promiseLeftNanos() : 0;
+        TimeEstimate time = state.clusterTime();
         // planted: raft-01
-        state.send(from, new VoteResponse(state.term(), granted, identity, state.clusterMillis(), left));
+        state.send(from, new VoteResponse(state.term(), granted, identity, time.millis(), left, time.ageMillis()));
     }
 
     /** Counts a vote of the current term. Returns true if it has elected this node. */
@@ -308,7 +313,10 @@ final class Election {
             return false;
         }
         ballot.record(new Server(from, response.identity()), response.granted());
-        votersMillis = Math.max(votersMillis, response.clusterMillis());
+        // The vote may have been under way since the campaign began.
+        long age = response.clusterAgeMillis() + (state.now() - campaignedAt) / NANOS_PER_MILLI;
+        votersTime = votersTime(state.now()).orFresher(new TimeEstimate(response.clusterMillis(), age));
+        votersTimeAt = state.now();
         promisesEnd = state.now() + Math.max(promisesEnd - state.now(), response.promiseLeftNanos());
         return isElected();
     }
@@ -318,9 +326,9 @@ final class Election {
         return promisesEnd;
     }
 
-    /** Returns the latest cluster time that a voter has reported in this node's last campaign; 0 if none has. */
-    long votersMillis() {
-        return votersMillis;
+    /** Returns the freshest cluster time that a voter has reported in this node's last campaign, as of now. */
+    TimeEstimate votersTime(long now) {
+        return votersTime.after((now - votersTimeAt) / NANOS_PER_MILLI);
     }
 
     /** Returns the voters' wall clocks, including this node's. */
@@ -339,7 +347,10 @@ final class Election {
 
     private void countPreVotes() {
         Configuration.Outcome outcome = ballot.outcome(state.configuration());
-        if (outcome == Configuration.Outcome.WON && !founding.mayHaveRareSettings()) {
+        // A first leader dates the cluster. If the founding election has failed, it may not have heard all clocks.
+        // planted: drift-01
+        boolean mayMisdate = state.log().lastIndex() == 0 && wallClocks.isInDoubt(state.configuration());
+        if (outcome == Configuration.Outcome.WON && !founding.mayHaveRareSettings() && !mayMisdate) {
             campaign(Campaign.REGULAR, state.term() + 1);
         } else if (founding.isPossible()) {
             found();
@@ -363,7 +374,8 @@ final class Election {
     private void campaign(Campaign campaign, long term) {
         state.becomeCandidate(term);
         ballot = new Ballot();
-        votersMillis = 0;
+        campaignedAt = state.now();
+        votersTime = TimeEstimate.NONE;
         promisesEnd = state.now() + (campaign == Campaign.TRANSFER ? 0 : promiseLeftNanos());
         resetTimer();
         RaftLog log = state.log();
@@ -562,7 +574,8 @@ final class Election {
      * this node's monotonic clock, so they stay valid while it runs. Single-threaded.
      */
     static final class WallClocks {
-        private static final long NANOS_PER_MILLI = 1_000_000;
+        /** Wall clocks that are this close count as agreeing. */
+        private static final long AGREEING_MILLIS = 10_000;
 
         private final NodeId self;
         private final Map<NodeId, Long> aheadMillis = new HashMap<>();
@@ -587,6 +600,13 @@ final class Election {
         long own(long now) {
             Long ahead = aheadMillis.get(self);
             return ahead == null ? 0 : Math.max(0, ahead + now / NANOS_PER_MILLI);
+        }
+
+        /** Whether the clocks that were heard disagree, so that those of the other voters could change {@link #agreed}. */
+        boolean isInDoubt(Configuration configuration) {
+            long least = configuration.agreed(voter -> aheadMillis.getOrDefault(voter.id(), Long.MIN_VALUE));
+            long most = configuration.agreed(voter -> aheadMillis.getOrDefault(voter.id(), Long.MAX_VALUE));
+            return least != Long.MIN_VALUE && most > least + AGREEING_MILLIS;
         }
 
         /**

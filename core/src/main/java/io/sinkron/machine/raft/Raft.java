@@ -553,14 +553,14 @@ public final class Raft {
         state.renumbered(number);
     }
 
-    /** Sets the cluster time as this node knows it, 0 if unknown. This node's votes report it to candidates. */
-    public void clusterTimeIs(long millis) {
-        state.clusterMillis(millis);
+    /** Sets the cluster time as this node knows it. This node's votes report it to candidates. */
+    public void clusterTimeIs(TimeEstimate time) {
+        state.clusterTime(time);
     }
 
-    /** Returns the latest cluster time that a voter has reported in this node's last campaign; 0 if none knew it. */
-    public long votersMillis() {
-        return election.votersMillis();
+    /** Returns the freshest cluster time that a voter has reported in this node's last campaign, as of now. */
+    public TimeEstimate votersTime(long now) {
+        return election.votersTime(now);
     }
 
     /** Sets this node's wall clock. Its answers to pre-votes report it to candidates. */

@@ -97,9 +97,17 @@ public sealed interface RaftMessage extends Message {
      * @param clusterMillis the cluster time as the answering node knows it, 0 if it has heard none since its start
      * @param promiseLeftNanos how long an earlier leader may still count on the answering node's promise; from message
      *     version 2 on
+     * @param clusterAgeMillis the {@linkplain TimeEstimate#ageMillis age} of {@code clusterMillis}; from message version
+     *     3 on
      */
-    record VoteResponse(long term, boolean granted, long identity, long clusterMillis, long promiseLeftNanos)
+    record VoteResponse(
+            long term, boolean granted, long identity, long clusterMillis, long promiseLeftNanos, long clusterAgeMillis)
             implements RaftMessage {
+        /** Creates the answer of a node whose time no leader has confirmed. */
+        public VoteResponse(long term, boolean granted, long identity, long clusterMillis, long promiseLeftNanos) {
+            this(term, granted, identity, clusterMillis, promiseLeftNanos, TimeEstimate.UNCONFIRMED);
+        }
+
         /** Creates the answer of a node whose promises are over. */
         public VoteResponse(long term, boolean granted, long identity, long clusterMillis) {
             this(term, granted, identity, clusterMillis, 0);

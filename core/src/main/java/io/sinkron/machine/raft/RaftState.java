@@ -62,7 +62,7 @@ final class RaftState {
     private Optional<StoredSnapshot> snapshot;
     private Optional<StoredSnapshot> installed = Optional.empty();
     private long now;
-    private long clusterMillis;
+    private TimeEstimate clusterTime = TimeEstimate.NONE;
 
     RaftState(RaftOptions options, NodeId self, Configuration founding, LogStore.Recovered recovered, long now) {
         this.own = options;
@@ -452,13 +452,13 @@ final class RaftState {
         stream.setHardState(new HardState(term, votedFor, identity, cluster));
     }
 
-    /** Returns the cluster time that this node reports to candidates, 0 for none. */
-    long clusterMillis() {
-        return clusterMillis;
+    /** Returns the cluster time that this node reports to candidates. */
+    TimeEstimate clusterTime() {
+        return clusterTime;
     }
 
-    void clusterMillis(long millis) {
-        clusterMillis = millis;
+    void clusterTime(TimeEstimate time) {
+        clusterTime = time;
     }
 
     /**

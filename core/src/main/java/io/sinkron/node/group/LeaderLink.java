@@ -87,7 +87,10 @@ public final class LeaderLink {
             if (grant.allowsEarlyElection()) {
                 early.allowedBy(from, fromIncarnation);
             }
-            clock.heard(grant.clusterTimeMillis(), now);
+            // The time of an earlier start's question is one of another clock.
+            if (grant.incarnation() == self.incarnation() && now - grant.sentAtNanos() >= 0) {
+                clock.answered(grant.clusterTimeMillis(), grant.sentAtNanos(), now);
+            }
             if (grant.latest() > self.incarnation() && grant.incarnation() == self.incarnation()) {
                 outputs.add(new NodeEffect.Outnumbered(grant.latest()));
             }

@@ -1,20 +1,34 @@
 package io.sinkron.node.log;
 
+import io.sinkron.machine.raft.TimeEstimate;
+
 /**
- * The cluster's time in milliseconds. The leader stamps it on log entries, and it never goes back. It advances with the
- * leader's monotonic clock; wall clocks don't influence it while the cluster runs.
+ * The cluster's time in milliseconds. The leader stamps it on log entries. It advances with the leader's monotonic
+ * clock; wall clocks don't influence it while the cluster runs.
+ *
+ * <p>Every other member continues the time by its own clock. Each answer to a request for its lease bounds that
+ * estimate from both sides (Cristian, "Probabilistic clock synchronization", 1989). A new leader continues from the
+ * estimate that was bounded last, among its own and its voters'.
  *
  * <p>Wall clocks count only after a cold start or the founding, when neither the new leader nor any of its voters has
  * heard the time since its own start. The time then advances to the value that a majority of their wall clocks has
- * reached, so that delays and retention include the time in which the cluster was down. While there is no leader, each
- * node continues the time by itself, and the next leader's stamps catch up.
+ * reached, so that delays and retention include the time in which the cluster was down.
  */
 public final class ClusterClock {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
+    /** An estimate that is ahead by at most this stands still until it is right. One that is further ahead goes back. */
+    private static final long MOST_PAUSE_MILLIS = 1_000;
+
+    /** The same for a new leader. Its stamps make its lead the cluster's, so durations lose that much. */
+    private static final long MOST_LEADER_PAUSE_MILLIS = 25;
+
     private long baseNanos;
     private long baseMillis;
+    private long floorMillis;
     private boolean hasHeard;
+    private boolean isConfirmed;
+    private long confirmedNanos;
 
     public ClusterClock(long lastStampMillis, long now) {
         this.baseNanos = now;
@@ -29,9 +43,34 @@ public final class ClusterClock {
      */
     public void heard(long millis, long now) {
         hasHeard |= millis > 0;
-        if (millis > estimate(now)) {
+        if (millis > running(now)) {
             baseMillis = millis;
             baseNanos = now;
+        }
+    }
+
+    /** Takes the estimate of this node before it got a new number. */
+    public void heard(TimeEstimate time, long now) {
+        heard(time.millis(), now);
+        isConfirmed = time.ageMillis() < TimeEstimate.UNCONFIRMED;
+        confirmedNanos = now - time.ageMillis() * NANOS_PER_MILLI;
+    }
+
+    /**
+     * Takes a time that a leader has read after this node asked for it. An answer to an older question than the last
+     * is ignored, and so is one to a question from before this node's leadership.
+     */
+    public void answered(long millis, long askedNanos, long now) {
+        if (isConfirmed && askedNanos - confirmedNanos < 0) {
+            return;
+        }
+        isConfirmed = true;
+        confirmedNanos = askedNanos;
+        heard(millis, now);
+        long latest = millis + (now - askedNanos) / NANOS_PER_MILLI + 1;
+        // planted: drift-02
+        if (running(now) > latest) {
+            continueFrom(latest, MOST_PAUSE_MILLIS, now);
         }
     }
 
@@ -39,25 +78,37 @@ public final class ClusterClock {
      * Begins a leadership of this node.
      *
      * @param lastStampMillis the stamp of the last entry in its log
+     * @param voters the freshest estimate of its voters
      * @param wallMillis the time that a majority of the voters' wall clocks has reached; 0 if unknown
      */
-    public void leaderStarted(long lastStampMillis, long wallMillis, long now) {
-        long mine = estimate(now);
-        if (!hasHeard) {
-            mine = Math.max(mine, wallMillis);
-        }
-        baseMillis = Math.max(lastStampMillis, mine);
-        baseNanos = now;
+    public void leaderStarted(long lastStampMillis, TimeEstimate voters, long wallMillis, long now) {
+        long known = known(now).orFresher(voters).millis();
+        long millis = known > 0 ? known : Math.max(estimate(now), wallMillis);
+        continueFrom(Math.max(lastStampMillis, millis), MOST_LEADER_PAUSE_MILLIS, now);
         hasHeard = true;
+        isConfirmed = true;
+        confirmedNanos = now;
     }
 
-    /** Returns the time if this node has heard it since its start, else 0. Candidates are told this value. */
-    public long known(long now) {
-        return hasHeard ? estimate(now) : 0;
+    private void continueFrom(long millis, long mostPauseMillis, long now) {
+        long shown = estimate(now);
+        floorMillis = shown - millis <= mostPauseMillis ? shown : 0;
+        baseMillis = millis;
+        baseNanos = now;
     }
 
-    /** Returns this node's estimate of the time; never goes back. */
+    /** Returns the time that candidates are told; none if this node hasn't heard it since its start. */
+    public TimeEstimate known(long now) {
+        long ageMillis = isConfirmed ? (now - confirmedNanos) / NANOS_PER_MILLI : TimeEstimate.UNCONFIRMED;
+        return hasHeard ? new TimeEstimate(running(now), ageMillis) : TimeEstimate.NONE;
+    }
+
+    /** Returns this node's estimate of the time. It goes back only after a long time without a leader's answer. */
     public long estimate(long now) {
+        return Math.max(floorMillis, running(now));
+    }
+
+    private long running(long now) {
         return baseMillis + Math.max(0, now - baseNanos) / NANOS_PER_MILLI;
     }
 }

@@ -87,8 +87,7 @@ public final class RaftRoute implements Route {
     public void beginLeadership(long now) {
         if (raft.term() != clockTerm) {
             clockTerm = raft.term();
-            clock.heard(raft.votersMillis(), now);
-            clock.leaderStarted(raft.lastStampMillis(), raft.agreedWallMillis(now), now);
+            clock.leaderStarted(raft.lastStampMillis(), raft.votersTime(now), raft.agreedWallMillis(now), now);
         }
     }
 

@@ -21,7 +21,18 @@ class VotersTimeTest {
         s.expectRole(1, Role.CANDIDATE).dropAll();
         s.receive(1, 2, vote(s, true, 7_000));
         s.receive(1, 3, vote(s, false, 9_000));
-        assertEquals(9_000, s.raft(1).votersMillis());
+        assertEquals(9_000, s.raft(1).votersTime(s.now(1)).millis());
+    }
+
+    @Test
+    void a_time_that_was_confirmed_later_wins_over_a_greater_one() {
+        RaftScenario s = RaftScenario.used(5).campaign(1).run(0);
+        s.receive(1, 2, FounderMessages.preVoteResponse(1, 2, true))
+                .receive(1, 3, FounderMessages.preVoteResponse(1, 2, true));
+        s.receive(1, 2, new VoteResponse(2, false, Server.FOUNDER, 9_000, 0, 60_000));
+        s.receive(1, 3, new VoteResponse(2, true, Server.FOUNDER, 7_000, 0, 200));
+        s.receive(1, 4, vote(s, false, 8_000));
+        assertEquals(new TimeEstimate(7_050, 250), s.raft(1).votersTime(s.now(1) + 50_000_000));
     }
 
     @Test
@@ -33,14 +44,14 @@ class VotersTimeTest {
                 .campaign(1)
                 .receive(1, 3, FounderMessages.preVoteResponse(2, 3, true))
                 .expectTerm(1, 3);
-        assertEquals(0, s.raft(1).votersMillis());
+        assertEquals(0, s.raft(1).votersTime(s.now(1)).millis());
     }
 
     @Test
     void a_voter_reports_the_latest_time_that_it_has_heard() {
         RaftScenario s = RaftScenario.used(3);
-        s.raft(2).clusterTimeIs(5_000);
+        s.raft(2).clusterTimeIs(new TimeEstimate(5_000, 0));
         s.elect(1);
-        assertEquals(5_000, s.raft(1).votersMillis());
+        assertEquals(5_000, s.raft(1).votersTime(s.now(1)).millis());
     }
 }

@@ -2,6 +2,7 @@ package io.sinkron.node.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.sinkron.machine.raft.TimeEstimate;
 import org.junit.jupiter.api.Test;
 
 class ClusterClockTest {
@@ -10,14 +11,14 @@ class ClusterClockTest {
     @Test
     void aColdStartTakesTheTimeOfTheWallClocks() {
         ClusterClock clock = new ClusterClock(5_000, 0);
-        clock.leaderStarted(5_000, 102_000, 2 * SECOND);
+        clock.leaderStarted(5_000, TimeEstimate.NONE, 102_000, 2 * SECOND);
         assertEquals(102_000, clock.estimate(2 * SECOND));
     }
 
     @Test
     void aWallClockThatIsBehindTheLogDoesNotTurnTheTimeBack() {
         ClusterClock clock = new ClusterClock(5_000, 0);
-        clock.leaderStarted(5_000, 3_000, 2 * SECOND);
+        clock.leaderStarted(5_000, TimeEstimate.NONE, 3_000, 2 * SECOND);
         assertEquals(7_000, clock.estimate(2 * SECOND));
     }
 
@@ -25,7 +26,7 @@ class ClusterClockTest {
     void aNodeWithALeaderIgnoresTheWallClocks() {
         ClusterClock clock = new ClusterClock(0, 0);
         clock.heard(10_000, SECOND);
-        clock.leaderStarted(10_000, 3_603_000, 3 * SECOND);
+        clock.leaderStarted(10_000, TimeEstimate.NONE, 3_603_000, 3 * SECOND);
         assertEquals(12_000, clock.estimate(3 * SECOND));
     }
 
@@ -33,7 +34,7 @@ class ClusterClockTest {
     void theNextLeaderSetsTheTimeIfTheFirstDiedBeforeSettingIt() {
         ClusterClock clock = new ClusterClock(0, 0);
         clock.heard(0, SECOND);
-        clock.leaderStarted(0, 3_602_000, 2 * SECOND);
+        clock.leaderStarted(0, TimeEstimate.NONE, 3_602_000, 2 * SECOND);
         assertEquals(3_602_000, clock.estimate(2 * SECOND));
     }
 
@@ -48,16 +49,46 @@ class ClusterClockTest {
     @Test
     void aRestartedNodeReportsNoTimeBeforeItHasReceivedOne() {
         ClusterClock clock = new ClusterClock(5_000, 0);
-        assertEquals(0, clock.known(SECOND));
+        assertEquals(0, clock.known(SECOND).millis());
         clock.heard(6_000, SECOND);
-        assertEquals(7_000, clock.known(2 * SECOND));
+        assertEquals(7_000, clock.known(2 * SECOND).millis());
     }
 
     @Test
     void aRestartedLeaderContinuesFromItsVotersTime() {
         ClusterClock restarted = new ClusterClock(5_000, 0);
-        restarted.heard(9_000, SECOND);
-        restarted.leaderStarted(5_000, 3_601_000, SECOND);
+        restarted.leaderStarted(5_000, new TimeEstimate(9_000, 100), 3_601_000, SECOND);
         assertEquals(10_000, restarted.estimate(2 * SECOND));
+    }
+
+    @Test
+    void anEstimateThatIsALittleAheadStandsStill() {
+        ClusterClock clock = new ClusterClock(10_000, 0);
+        clock.answered(10_799, SECOND, SECOND);
+        assertEquals(11_000, clock.estimate(SECOND + SECOND / 10));
+        assertEquals(11_800, clock.estimate(2 * SECOND));
+    }
+
+    @Test
+    void anEstimateThatIsFarAheadGoesBackByNoMoreThanTheRoundTripAllows() {
+        ClusterClock clock = new ClusterClock(90_000, 0);
+        clock.answered(10_000, SECOND, 3 * SECOND);
+        assertEquals(12_001, clock.estimate(3 * SECOND));
+    }
+
+    @Test
+    void anAnswerOfAnEarlierLeaderDoesNotMoveTheLeadersTime() {
+        ClusterClock clock = new ClusterClock(0, 0);
+        clock.leaderStarted(0, TimeEstimate.NONE, 90_000, 2 * SECOND);
+        clock.answered(10_000, SECOND, 3 * SECOND);
+        assertEquals(91_000, clock.estimate(3 * SECOND));
+    }
+
+    @Test
+    void aLeaderThatWasCutOffTakesTheTimeOfItsVoters() {
+        ClusterClock clock = new ClusterClock(0, 0);
+        clock.answered(10_000, 0, 0);
+        clock.leaderStarted(10_000, new TimeEstimate(100_000, 500), 0, 100 * SECOND);
+        assertEquals(100_000, clock.estimate(100 * SECOND));
     }
 }

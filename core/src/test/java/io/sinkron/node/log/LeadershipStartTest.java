@@ -49,6 +49,11 @@ class LeadershipStartTest {
 
     /** Returns a leader whose voters reported this cluster time and have correct wall clocks. */
     private Raft leader(NodeOptions options, long votersMillis, long ownWallMillis) {
+        return leader(options, votersMillis, ownWallMillis, 0);
+    }
+
+    /** @param silentSteps for so many steps the third voter doesn't answer */
+    private Raft leader(NodeOptions options, long votersMillis, long ownWallMillis, int silentSteps) {
         HardState used = new HardState(1, Optional.empty(), 0);
         LogStore.Recovered recovered = new LogStore.Recovered(2, used, Optional.empty(), log);
         Raft raft = new Raft(options.raft(), N1, options.founding(), recovered, new Random(1), now);
@@ -59,7 +64,8 @@ class LeadershipStartTest {
             RaftEffects effects = raft.effects();
             effects.write().ifPresent(write -> raft.persisted(write.sequence(), now));
             for (RaftEffects.Outgoing sent : effects.messages()) {
-                if (sent.message() instanceof PreVoteRequest asked) {
+                if (sent.message() instanceof PreVoteRequest asked
+                        && (i >= silentSteps || sent.to().equals(N2))) {
                     PreVoteResponse answer = new PreVoteResponse(
                             1, asked.term(), true, 0, asked.round(), false, 0, 0, WALL_MILLIS + now / 1_000_000);
                     raft.receive(sent.to(), answer, now);
@@ -84,6 +90,14 @@ class LeadershipStartTest {
     void theFoundingEntryKeepsTheTimeOfTheFounders() {
         log = List.of();
         Raft raft = leader(NodeOptions.of(N1, List.of(N1, N2, N3)), 0, WALL_MILLIS / 2);
+        assertEquals(WALL_MILLIS + now / 1_000_000, raft.lastStampMillis());
+    }
+
+    /** The founding election has failed, and the founders' disks have a term and no entry. */
+    @Test
+    void aFounderWhoseClockIsBehindWaitsForTheThirdClock() {
+        log = List.of();
+        Raft raft = leader(NodeOptions.of(N1, List.of(N1, N2, N3)), 0, WALL_MILLIS / 2, 30);
         assertEquals(WALL_MILLIS + now / 1_000_000, raft.lastStampMillis());
     }
 

@@ -10,6 +10,7 @@ import io.sinkron.transport.inmemory.sim.fault.FaultKind;
 import io.sinkron.transport.inmemory.sim.fault.Faults;
 import io.sinkron.transport.inmemory.sim.fault.PlannedFault;
 import io.sinkron.transport.inmemory.sim.invariant.CacheInvariants;
+import io.sinkron.transport.inmemory.sim.invariant.ClockInvariants;
 import io.sinkron.transport.inmemory.sim.invariant.RaftInvariants;
 import io.sinkron.transport.inmemory.sim.invariant.RaftSightings;
 import io.sinkron.transport.inmemory.sim.workload.ApplicationWorkload;
@@ -96,6 +97,8 @@ final class SimulationRun {
                 List.of(
                         raft,
                         cache,
+                        new ClockInvariants(
+                                nodes, scheduler, chosenFaults.nodes().maxRatePpm()),
                         new AuditFindings(recorder.marks()),
                         new Sightings(recorder.marks()),
                         returned,

@@ -72,6 +72,7 @@ class SimulationTest {
             "all back at other addresses",
             "message sent to an old address",
             "cold start with wrong clocks",
+            "proxy reloaded",
             "links swizzled",
             "slow link",
             "slow link in one direction",

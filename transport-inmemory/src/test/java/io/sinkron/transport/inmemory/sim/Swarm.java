@@ -101,6 +101,8 @@ final class Swarm {
         means.put(FaultKind.DISK_FULL, full.chance(0.35) ? full.nextLong(3_000, 20_000) * MILLI : 0);
         SeededRandom suspensions = random.split("suspensions");
         means.put(FaultKind.SUSPEND, suspensions.chance(0.35) ? suspensions.nextLong(5_000, 30_000) * MILLI : 0);
+        SeededRandom proxies = random.split("proxies");
+        means.put(FaultKind.PROXY, proxies.chance(0.35) ? proxies.nextLong(500, 5_000) * MILLI : 0);
         return means;
     }
 
@@ -172,10 +174,18 @@ final class Swarm {
                 0);
     }
 
+    /** Returns how far the clock of the external store is off: by seconds, or by years. */
+    long storeClockOffMillis() {
+        SeededRandom clock = storeRandom.split("clock");
+        long most = clock.nextBoolean() ? 5_000 : Duration.ofDays(1_000).toMillis();
+        return clock.nextLong(-most, most);
+    }
+
     private NodeQuality nodes(boolean oneAtATime) {
         SeededRandom functions = random.split("functions");
+        int ordinaryPpm = random.chance(0.2) ? 500 : random.nextInt(501);
         return new NodeQuality(
-                random.chance(0.2) ? 500 : random.nextInt(501),
+                random.split("drift").chance(0.4) ? NodeQuality.MOST_RATE_PPM : ordinaryPpm,
                 random.chance(0.1) ? 5 * MILLI : 200_000,
                 random.nextLong(MILLI / 10, 20 * MILLI),
                 oneAtATime ? 0 : maybe(0.0005),

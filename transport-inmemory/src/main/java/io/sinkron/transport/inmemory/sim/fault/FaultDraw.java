@@ -84,7 +84,7 @@ public final class FaultDraw {
 
     private static int needed(FaultKind kind) {
         return switch (kind) {
-            case CLOG, SWIZZLE, SLOW_LINK, PARTITION -> 2;
+            case PROXY, CLOG, SWIZZLE, SLOW_LINK, PARTITION -> 2;
             case DAMAGE, WIPE, CLOCK, ADDRESS -> 3;
             case FOREIGN_DISK -> 2;
             case RESET -> Integer.MAX_VALUE;
@@ -119,6 +119,7 @@ public final class FaultDraw {
             case PAUSE, SUSPEND -> 10 + source.nextLong(source.nextBoolean() ? 500 : 10_000);
             case STALL -> 10 + source.nextLong(source.nextBoolean() ? 1_000 : 5_000);
             case RESET -> 0;
+            case PROXY -> source.nextLong(101);
             case CLOG -> source.nextLong(2_000);
             case OUTAGE, SWIZZLE, STORE_MOVED, CLOCK, ADDRESS -> source.nextLong(3_000);
             case OPTIONS, FOREIGN_DISK -> 500 + source.nextLong(8_000);

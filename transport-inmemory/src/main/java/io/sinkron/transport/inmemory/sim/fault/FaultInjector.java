@@ -20,6 +20,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Performs a list of faults and applies the rates of {@link Faults} to nodes, links, disks and the store, until
@@ -145,6 +146,7 @@ public final class FaultInjector {
             case OUTAGE -> outage(nanos, source);
             case PARTITION -> partition(fault, nanos, source);
             case RESET -> world.network().connections().reset(host(fault).id(), source.nextBoolean());
+            case PROXY -> reloadProxy(node(fault).id(), nanos, source);
             case CLOG -> clog(host(fault), nanos, source);
             case SWIZZLE -> swizzle(node(fault), nanos, source);
             case SLOW_LINK -> slowLink(host(fault), nanos, source);
@@ -333,6 +335,31 @@ public final class FaultInjector {
         world.network().clog(link.from(), link.to(), true);
         resetSometimes(List.of(link), source);
         afterwards(nanos, () -> world.network().clog(link.from(), link.to(), false));
+    }
+
+    /** Closes all connections of a member. Until the new ones are there, its messages are lost, or wait. */
+    private void reloadProxy(NodeId member, long nanos, SeededRandom source) {
+        mark("proxy reloaded");
+        boolean losesMessages = source.nextBoolean();
+        world.network().connections().reset(member, source.nextBoolean());
+        for (SimulatedNode other : nodes) {
+            if (!other.id().equals(member)) {
+                interrupt(member, other.id(), nanos, losesMessages);
+                interrupt(other.id(), member, nanos, losesMessages);
+            }
+        }
+    }
+
+    private void interrupt(NodeId from, NodeId to, long nanos, boolean losesMessages) {
+        if (world.network().isCut(from, to)) {
+            return;
+        }
+        Consumer<Boolean> block = losesMessages
+                ? isOn -> world.network().cut(from, to, isOn)
+                : isOn -> world.network().clog(from, to, isOn);
+        world.network().reset(from, to);
+        block.accept(true);
+        afterwards(nanos, () -> block.accept(false));
     }
 
     /** A firewall or a proxy may close the connections that it blocks. Then a live member looks like a killed one. */

@@ -56,7 +56,9 @@ public enum FaultKind {
     /** Other programs fill a disk for a while. */
     DISK_FULL(true),
     /** The connection of a client breaks, and only one of its ends is told. */
-    RESET(false);
+    RESET(false),
+    /** The proxy of a member reloads: it closes all of the member's connections, and carries new ones within 100 ms. */
+    PROXY(false);
 
     private final boolean takesANode;
 

@@ -177,13 +177,12 @@ final class WrongStarts {
             return;
         }
         mark("cold start with wrong clocks");
-        boolean mayBeBehind = isFounded();
         for (int i = 0; i < nodes.size(); i++) {
             SimulatedNode node = nodes.get(i);
             node.crash(true);
             if (i < (nodes.size() - 1) / 2) {
                 long days = source.nextLong(DAY_MILLIS, MOST_DAYS * DAY_MILLIS);
-                node.wallClockOff(source.nextBoolean() || !mayBeBehind ? days : -days);
+                node.wallClockOff(source.nextBoolean() ? days : -days);
             }
             startAfter(node, source.nextLong(nanos + 1));
         }

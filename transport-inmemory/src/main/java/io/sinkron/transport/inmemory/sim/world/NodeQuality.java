@@ -15,6 +15,9 @@ public record NodeQuality(
         long maxTimerDelayNanos,
         double crashInTurnProbability,
         double functionTroubleProbability) {
+    /** Two clocks that are this fast and this slow drift apart by the 10 % of the failure model. */
+    public static final int MOST_RATE_PPM = 50_000;
+
     /** A quick machine with an exact clock. */
     public static final NodeQuality PERFECT = new NodeQuality(0, 20_000, 100_000, 0, 0);
 

@@ -41,6 +41,9 @@ public final class SimulatedNode extends SimulatedHost {
     /** The reading of correct wall clocks at the start of a run. */
     public static final long WALL_EPOCH_MILLIS = 1_700_000_000_000L;
 
+    /** The most by which a wall clock that counts as right is off. */
+    public static final int RIGHT_WALL_MILLIS = 5_000;
+
     /** How long the disk takes to read a piece of a snapshot. */
     private static final long MEAN_READ_NANOS = 500_000;
 
@@ -54,6 +57,7 @@ public final class SimulatedNode extends SimulatedHost {
     private Collection<String> peers = List.of();
     private long nextWallOffMillis;
     private boolean hadFewVoters;
+    private boolean hadWrongWallClock;
 
     private Node node;
     private StoreCalls stores;
@@ -133,6 +137,11 @@ public final class SimulatedNode extends SimulatedHost {
         nextWallOffMillis = millis;
     }
 
+    /** Whether its wall clock was wrong at any of its starts. */
+    public boolean hadWrongWallClock() {
+        return hadWrongWallClock;
+    }
+
     /**
      * Starts it from what its disk holds. Does nothing if it runs. If power is lost during recovery it stays down.
      *
@@ -203,6 +212,7 @@ public final class SimulatedNode extends SimulatedHost {
                 + now / NANOS_PER_MILLI
                 + (nextWallOffMillis == 0 ? wallOffMillis : nextWallOffMillis);
         nextWallOffMillis = 0;
+        hadWrongWallClock |= Math.abs(wallMillis - WALL_EPOCH_MILLIS - now / NANOS_PER_MILLI) > RIGHT_WALL_MILLIS;
         boolean isEmpty = recovered.headers().isEmpty() && recovered.snapshot().isEmpty();
         present = isEmpty ? options : others;
         isBudgetReported &= !isEmpty;
@@ -311,17 +321,15 @@ public final class SimulatedNode extends SimulatedHost {
         world.recorder().hash().add(world.network().send(id(), incarnation, piece.to(), message));
     }
 
-    /**
-     * How wrong the wall clock is at a start: now and then by an hour, and at one of three voters or more by days ahead.
-     * A clock that is days behind may date the founding, and only a real node remembers that gap for its next start.
-     */
+    /** How wrong the wall clock is at a start: now and then by an hour, and at one of three voters or more by days. */
     private int wallOffMillis() {
         boolean mayBeDays = !hadFewVoters
                 && options.voters().size() > 2
                 && options.voters().get(0).equals(id());
-        int most = random.nextInt(10) > 0 ? 5_000 : mayBeDays ? 5 * 86_400_000 : 3_600_000;
-        int off = random.nextInt(-most, most + 1);
-        return off < -3_600_000 ? -off : off;
+        // A wrong founder matters only in the first seconds, so it is drawn more often.
+        boolean isRight = random.nextInt(mayBeDays && node == null ? 2 : 10) > 0;
+        int most = isRight ? RIGHT_WALL_MILLIS : mayBeDays ? 5 * 86_400_000 : 3_600_000;
+        return random.nextInt(-most, most + 1);
     }
 
     /** Returns the observers; nodes of another cluster have none. */

@@ -28,7 +28,6 @@ import java.util.function.Supplier;
  */
 public final class SimulatedStore {
     private static final long NANOS_PER_MILLI = 1_000_000;
-    private static final long EPOCH_MILLIS = 1_600_000_000_000L;
     private static final long NOTICE_NANOS = 300 * NANOS_PER_MILLI;
     private static final long LATE_NANOS = 3_000 * NANOS_PER_MILLI;
 
@@ -219,6 +218,7 @@ public final class SimulatedStore {
     private MemoryTable memory = new MemoryTable();
     private StoreQuality quality = StoreQuality.PERFECT;
     private boolean away;
+    private long epochMillis = 1_600_000_000_000L;
 
     /** Which server takes writes: 0 at first, then 1, and so on. */
     private int primary;
@@ -238,6 +238,11 @@ public final class SimulatedStore {
     /** How it behaves from now on. */
     public void quality(StoreQuality newQuality) {
         quality = newQuality;
+    }
+
+    /** Sets its clock so far from the right wall clock. Without this call it is years behind. */
+    public void clockOff(long millis) {
+        epochMillis = SimulatedNode.WALL_EPOCH_MILLIS + millis;
     }
 
     /** Refuses everything that comes, or no more. */
@@ -298,6 +303,6 @@ public final class SimulatedStore {
     }
 
     private long nowMillis() {
-        return EPOCH_MILLIS + scheduler.nowNanos() / NANOS_PER_MILLI;
+        return epochMillis + scheduler.nowNanos() / NANOS_PER_MILLI;
     }
 }

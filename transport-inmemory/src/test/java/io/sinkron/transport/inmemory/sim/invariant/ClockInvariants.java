@@ -1,0 +1,124 @@
+package io.sinkron.transport.inmemory.sim.invariant;
+
+import io.sinkron.NodeId;
+import io.sinkron.cluster.NodeStatus;
+import io.sinkron.cluster.Role;
+import io.sinkron.cluster.Setting;
+import io.sinkron.machine.raft.RaftEffects;
+import io.sinkron.node.core.Node;
+import io.sinkron.spi.LogEntry;
+import io.sinkron.spi.LogStore;
+import io.sinkron.transport.inmemory.sim.world.Scheduler;
+import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
+import io.sinkron.transport.inmemory.sim.world.Violation;
+import io.sinkron.transport.inmemory.sim.world.WorldObserver;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Compares the cluster's time with true time. Delays, visibility timeouts, times to live and minimum holds all count by
+ * it. A lease proves a round trip that is shorter than the lease, so its duration is the tolerance. All times here are
+ * milliseconds.
+ */
+public final class ClockInvariants implements WorldObserver {
+    /** Founders whose wall clocks are this close count as agreeing. */
+    private static final long AGREEING_MILLIS = 10_000;
+
+    private final List<SimulatedNode> nodes;
+    private final Scheduler scheduler;
+    private final double drift;
+
+    /** When each node last had a lease in its present start. */
+    private final Map<NodeId, Double> leased = new HashMap<>();
+
+    private double lastStart;
+    private long term;
+    private double termBegan;
+    private double leaderSeen;
+    private long leaderTime;
+
+    /** The least lead that a leader's time has had over the fastest clock, since the last cold start. */
+    private double leastLead = Double.POSITIVE_INFINITY;
+
+    /** @param nodes a live view */
+    public ClockInvariants(List<SimulatedNode> nodes, Scheduler scheduler, int maxRatePpm) {
+        this.nodes = nodes;
+        this.scheduler = scheduler;
+        this.drift = maxRatePpm / 1e6;
+    }
+
+    private double now() {
+        return scheduler.nowNanos() / 1e6;
+    }
+
+    @Override
+    public void started(NodeId node, LogStore.Recovered recovered) {
+        leased.remove(node);
+        lastStart = now();
+    }
+
+    @Override
+    public void writing(NodeId node, RaftEffects.Write write) {
+        List<LogEntry> entries = write.batch().entries();
+        if (!entries.isEmpty() && entries.get(0).index() == 1) {
+            checkFounding(entries.get(0));
+        }
+    }
+
+    private void checkFounding(LogEntry first) {
+        List<SimulatedNode> founders =
+                nodes.stream().filter(node -> !node.options().isJoining()).toList();
+        long wrong = founders.stream().filter(SimulatedNode::hadWrongWallClock).count();
+        long since = first.stampMillis() - SimulatedNode.WALL_EPOCH_MILLIS;
+        long tolerance = SimulatedNode.RIGHT_WALL_MILLIS + AGREEING_MILLIS;
+        Violation.check(
+                2 * wrong >= founders.size() || (since >= -tolerance && since <= now() * (1 + drift) + tolerance),
+                "T1 a wrong founder doesn't date the cluster",
+                "the first entry is stamped " + since + " ms after the run's beginning");
+    }
+
+    @Override
+    public void decided(NodeId node, Node machine) {
+        NodeStatus status = machine.status();
+        if (!status.isLeaseValid(status.clockNanos())) {
+            return;
+        }
+        long lease = status.settings().get(Setting.LEASE_MILLIS);
+        if (status.role() == Role.LEADER && status.term() >= term) {
+            checkLeader(status, lease);
+        } else if (status.term() == term && now() - termBegan > 2 * lease) {
+            checkFollower(status, lease);
+        }
+        leased.put(node, now());
+    }
+
+    private void checkLeader(NodeStatus status, long lease) {
+        if (status.term() > term) {
+            term = status.term();
+            termBegan = now();
+            // If nodes have restarted since the leader last knew the time, it may have had nobody to ask.
+            if (leased.getOrDefault(status.self(), -1.0) < lastStart + lease) {
+                leastLead = Double.POSITIVE_INFINITY;
+            }
+        }
+        leaderSeen = now();
+        leaderTime = status.clusterTimeMillis();
+        double lead = leaderTime - now() * (1 + drift);
+        leastLead = Math.min(leastLead, lead);
+        if (lead - leastLead > lease) {
+            throw new Violation(
+                    "T2 the cluster's time passes no faster than the fastest clock",
+                    "it has gained " + Math.round(lead - leastLead) + " ms at " + status.self());
+        }
+    }
+
+    private void checkFollower(NodeStatus status, long lease) {
+        double passed = now() - leaderSeen;
+        double off = status.clusterTimeMillis() - leaderTime - passed;
+        if (Math.abs(off) > lease * (1 + 4 * drift) + passed * drift) {
+            throw new Violation(
+                    "T3 a member keeps to its leader's time", status.self() + " is off by " + Math.round(off) + " ms");
+        }
+    }
+}
