@@ -71,7 +71,10 @@ class HostRulesTest {
             term.awaitLoss();
         });
         LockHandle held = node.locks().lock(LockRequest.exclusive("lock").holdAtMost(Duration.ofMillis(200)));
-        held.onLost(() -> look("onLost"));
+        held.onLost(() -> {
+            look("onLost");
+            held.close();
+        });
         CompletableFuture<String> next = node.locks()
                 .withLockAsync(
                         LockRequest.exclusive("lock").maxWait(Duration.ofSeconds(20)),

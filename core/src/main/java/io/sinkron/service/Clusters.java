@@ -230,7 +230,11 @@ public final class Clusters implements ClusterService {
         // A node writes a cache entry back when it has this age; as much again is for the write itself.
         long writeBackNanos =
                 settings().is(Setting.EXTERNAL_MEMORY) ? 0 : 2 * options.cache().flushAgeNanos();
-        calls.platform().after(Math.min(writeBackNanos, backup.leftNanos()), take);
+        if (node.whenStopped().isDone()) {
+            take.run();
+        } else {
+            calls.platform().after(Math.min(writeBackNanos, backup.leftNanos()), take);
+        }
         return backup.future();
     }
 
