@@ -317,6 +317,7 @@ public final class EventLoop extends Loop<Node> implements Driver {
 
         @Override
         public void closed(NodeId node, long incarnation) {
+            // planted: early-03
             mailbox.offer(Mailbox.step(new Input.PeerClosed(node, incarnation)));
         }
     }

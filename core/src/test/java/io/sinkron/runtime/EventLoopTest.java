@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Answer;
+import io.sinkron.LeftThreads;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.NodeEvent;
@@ -51,11 +52,15 @@ class EventLoopTest {
 
     private final Map<String, Runnable> hooks = new ConcurrentHashMap<>();
     private final CompletableFuture<Long> renumbered = new CompletableFuture<>();
+    private final SystemPlatform platform = new SystemPlatform("test");
     private EventLoop loop;
 
     private void start(NodeId... members) throws IOException {
         Transport transport = (Transport) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Transport.class}, (proxy, method, arguments) -> {
+                    if (method.getDeclaringClass() == Object.class) {
+                        return method.invoke(this, arguments);
+                    }
                     told.put(method.getName(), arguments == null ? "" : arguments[0]);
                     if (method.getName().equals("renumbered")) {
                         renumbered.complete((Long) arguments[0]);
@@ -72,7 +77,7 @@ class EventLoopTest {
                         Optional.empty(),
                         Optional.empty(),
                         1),
-                new SystemPlatform("test"));
+                platform);
     }
 
     @AfterEach
@@ -238,5 +243,17 @@ class EventLoopTest {
                 reasons.contains("a new cluster waits until all of [n1, n2]")
                         && reasons.contains("not heard from yet: [n2]"),
                 reasons);
+    }
+
+    @Test
+    void theEndOfTheLoopEndsItsThreadsAndItsListeners() throws Exception {
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        platform.after(Long.MAX_VALUE / 2, () -> released.complete(null));
+        LeftThreads.assertNone(() -> {
+            start(SELF, PEER);
+            loop.subscribe(event -> {});
+            loop.halt();
+            return released.get();
+        });
     }
 }

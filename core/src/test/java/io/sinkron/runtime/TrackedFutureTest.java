@@ -210,4 +210,20 @@ class TrackedFutureTest {
         call.complete(GRANT);
         assertThrows(TimeoutException.class, () -> never.get(1, TimeUnit.MILLISECONDS));
     }
+
+    @Test
+    void aResultThatOnlyABusyExecutorHoldsBackBeatsATimeout() throws InterruptedException {
+        Callbacks forgetful = new Callbacks(new SystemPlatform("test"), "test", code -> {});
+        call.complete(GRANT);
+        CompletableFuture<String> held = RevocableFuture.of(
+                        call,
+                        result -> result,
+                        revoked::incrementAndGet,
+                        forgetful,
+                        SystemClock.nanos() + ofMinutes(9).toNanos(),
+                        false)
+                .orTimeout(1, TimeUnit.MILLISECONDS);
+        until(held::isDone);
+        assertEquals(GRANT, held.getNow(""));
+    }
 }

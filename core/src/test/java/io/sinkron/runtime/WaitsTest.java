@@ -2,13 +2,21 @@ package io.sinkron.runtime;
 
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.machine.raft.RaftEffects;
+import io.sinkron.spi.LogBatch;
+import io.sinkron.spi.LogStore;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -91,5 +99,36 @@ class WaitsTest {
         ClassLoader child = new ClassLoader(ofNode) {};
         Platform.preferLoader(thread, child);
         assertSame(child, thread.getContextClassLoader());
+    }
+
+    @Test
+    void aTaskThatItsExecutorForgetsIsWatchedUntilItsTime() throws Exception {
+        long beginBy = platform.nanos() + 10 * SHORT;
+        CompletableFuture<Long> begun = new CompletableFuture<>();
+        new Callbacks(platform, "test", code -> {}).run(() -> begun.complete(platform.nanos()), beginBy);
+        assertTrue(begun.get() - beginBy >= -SHORT);
+    }
+
+    @Test
+    void theStorageThreadPausesBetweenItsAttemptsAtAFullDisk() throws InterruptedException {
+        AtomicInteger attempts = new AtomicInteger();
+        LogStore full = (LogStore) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {LogStore.class}, (proxy, method, arguments) -> {
+                    attempts.addAndGet(method.getName().equals("append") ? 1 : 0);
+                    throw new LogStore.NoRoomException("expected by the test");
+                });
+        StorageWriter writer =
+                new StorageWriter(full, sequence -> {}, bytes -> {}, number -> {}, failure -> {}, Long.MAX_VALUE);
+        writer.submit(
+                new RaftEffects.Write(1, new LogBatch(Optional.empty(), 0, List.of()), Optional.empty(), List.of()));
+        Thread thread = platform.thread("storage", writer);
+        thread.start();
+        while (attempts.get() < 2 && !(attempts.get() == 1 && thread.getState() == Thread.State.TIMED_WAITING)) {
+            Thread.sleep(1);
+        }
+        writer.stop();
+        thread.interrupt();
+        thread.join();
+        assertEquals(1, attempts.get());
     }
 }

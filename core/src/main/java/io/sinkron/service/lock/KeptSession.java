@@ -122,6 +122,7 @@ public final class KeptSession {
                         answer -> Refusals.expect(answer, SessionOpened.class))
                 .whenComplete((answer, error) -> {
                     if (error == null) {
+                        // planted: session-02
                         extendedFrom(sent);
                         keepAliveIn(ttlNanos / 3);
                     } else if (error instanceof SessionExpiredException expired) {

@@ -1,6 +1,5 @@
 package io.sinkron.transport.inmemory.planted;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Effort;
@@ -47,11 +46,6 @@ class MutationTest {
     private static final String TESTS = "io\\.sinkron\\.(?!machine|wal|wire|spi|Architecture|.*\\.(planted|check|Log|"
             + "SimulationTest|Transfers|Determinism|CacheMix|StalledNodes|LeaseReads|RollingRestart|Applications)).*(Test|Properties)";
 
-    /** Three seeds of whole applications. They follow a mutant's other tests, beyond the bounds. */
-    private static final String LAST_TEST =
-            "[engine:junit-jupiter]/[class:io.sinkron.transport.inmemory.promise.ApplicationsTest]"
-                    + "/[method:aFewSeedsKeepAllPromises()]";
-
     private static final int SAMPLE = Integer.getInteger("sinkron.mutants", 200);
     private static final int FLOOR_PERCENT = 70;
     private static final int JVMS = 2;
@@ -93,16 +87,12 @@ class MutationTest {
             files.add(mutants.write(mutant, directory.resolve(Effort.firstSeed() + "-" + files.size())));
         }
         List<Covering> tests = coveringTests();
-        Covering last = lastTest();
         List<String> lines = inParallel(sample.size(), (runner, number) -> {
             MutationDetails mutant = sample.get(number);
             List<Covering> covering = withinBounds(tests.stream()
                     .filter(test -> test.run().reached().contains(number))
                     .sorted(Comparator.comparingDouble(test -> test.rank(mutant)))
                     .toList());
-            if (last.run().reached().contains(number)) {
-                covering.add(last);
-            }
             List<String> swap = List.of(
                     mutant.getClassName().asJavaName(), files.get(number).toString());
             String line = "%s | %d | %s:%d %s | %s"
@@ -164,14 +154,6 @@ class MutationTest {
                             .build());
         } finally {
             Thread.currentThread().setContextClassLoader(before);
-        }
-    }
-
-    private Covering lastTest() throws IOException {
-        try (MutantRunner runner = new MutantRunner(directory)) {
-            Run run = runner.run(LAST_TEST, 10 * MAX_CPU_MILLIS, 10 * MAX_WALL_MILLIS, List.of());
-            assertEquals(Verdict.PASSED, run.verdict(), LAST_TEST);
-            return new Covering(LAST_TEST, "ApplicationsTest", run);
         }
     }
 

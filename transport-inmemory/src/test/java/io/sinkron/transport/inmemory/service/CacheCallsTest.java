@@ -46,11 +46,13 @@ import io.sinkron.machine.cache.CacheRequest.Put;
 import io.sinkron.machine.cache.CacheRequest.Sweep;
 import io.sinkron.machine.cache.CacheRequest.Unclaim;
 import io.sinkron.machine.cache.CacheRequest.Update;
+import io.sinkron.machine.cache.Versions;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.node.Call;
 import io.sinkron.transport.inmemory.service.InterceptedNode.Rule;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -64,6 +66,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The steps of a cache's calls, when one of them is refused, overtaken or late. */
@@ -165,6 +168,20 @@ class CacheCallsTest {
         CoherentCache<String, String> cache = open();
         node.loseAnswers(LockCommand.PassTime.class);
         assertThrows(UnavailableException.class, cache::invalidateAll);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-1000, 0", "1000, 20"})
+    void emptyingPausesOnlyIfItsVersionIsAheadOfTheTime(long leadMillis, long pauseMillis) {
+        CoherentCache<String, String> cache = open();
+        long version = (node.sinkron.cluster().status().clusterTimeMillis() + leadMillis) * Versions.PER_MILLI;
+        node.answer(
+                Update.class,
+                new CacheAnswer.Updated(
+                        Bytes.EMPTY, CacheAnswer.Updated.Effect.REMOVED, Optional.empty(), version, 0, false));
+        node.holdCalls(Sweep.class);
+        cache.invalidateAll();
+        assertEquals((double) pauseMillis, (double) (node.millis() - Collections.max(node.times(Update.class))), 2);
     }
 
     // Collecting
@@ -472,6 +489,20 @@ class CacheCallsTest {
         assertEquals(
                 Map.of("a", true, "z", false),
                 cache.removeAll(List.of("a", "z")).results());
+    }
+
+    @Test
+    void aReadThroughTheNodeIsAHitButNoLocalOneAndALoadIsOneMiss() {
+        CoherentCache<String, String> cache =
+                open(options -> options.maxEntries(1).loader(key -> "loaded"));
+        cache.put("a", "1");
+        cache.put("b", "2");
+        node.until(() -> cache.lineState("a") == LineState.I);
+        assertEquals(Optional.of("1"), cache.get("a"));
+        node.answer(Claim.class, new CacheAnswer.Outdated()).once();
+        assertEquals(Optional.of("loaded"), cache.get("c"));
+        CacheStatistics statistics = cache.statistics();
+        assertEquals(List.of(1L, 0L, 1L), List.of(statistics.hits(), statistics.localHits(), statistics.misses()));
     }
 
     @Test

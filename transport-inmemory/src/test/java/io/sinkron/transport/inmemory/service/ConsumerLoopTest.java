@@ -220,6 +220,21 @@ class ConsumerLoopTest {
     }
 
     @Test
+    void aMessageThatCannotBeginTakesThoseAfterItBack() {
+        queue.send("quick");
+        Rule ready = node.holdCalls(Ack.class);
+        queue.subscribe(this::note);
+        ready.awaitUse();
+        Rule late = node.holdAnswers(Dequeue.class).once();
+        queue.sendAll(List.of(Message.of("expiring").timeToLive(ofSeconds(1)), Message.of("next")));
+        node.pass(2_000);
+        late.end();
+        node.pass(500);
+        assertEquals(2, node.calls(Nack.class).get(0).receipts().size());
+        assertEquals(List.of("quick/1", "next/1"), begun);
+    }
+
+    @Test
     void aConsumerAsksForItsIdleHandlersAndStartsAThreadForEachMessage() {
         Set<Thread> threads = new HashSet<>();
         queue.subscribe(

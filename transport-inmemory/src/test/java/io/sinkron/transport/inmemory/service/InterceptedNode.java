@@ -67,7 +67,7 @@ final class InterceptedNode implements InvocationInterceptor {
 
     private final SimulatedNodes cluster = new SimulatedNodes(1, 1);
     private final SimulatedProcess process = cluster.machine(0).process().orElseThrow();
-    private final Platform platform = new Suspendable();
+    final Platform platform = new Suspendable();
     private final long startNanos = platform.nanos();
     private final LocalNode real = localNode(process.sinkron());
     private final List<Made> made = new ArrayList<>();

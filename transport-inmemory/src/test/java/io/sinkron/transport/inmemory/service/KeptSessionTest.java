@@ -29,6 +29,7 @@ import io.sinkron.machine.lock.LockCommand.CloseSession;
 import io.sinkron.machine.lock.LockCommand.OpenSession;
 import io.sinkron.node.Call.KeepAlive;
 import io.sinkron.node.NodeEffect;
+import io.sinkron.service.lock.SessionLocks;
 import io.sinkron.transport.inmemory.service.InterceptedNode.Rule;
 import java.time.Duration;
 import java.util.Collections;
@@ -322,5 +323,32 @@ class KeptSessionTest {
         assertAbout(0, node.millisOf(election::close));
         assertThrows(UnavailableException.class, () -> locks.tryLock("b"));
         assertEquals(1, node.calls(OpenSession.class).size());
+    }
+
+    @Test
+    void aHolderThatClosesWhileAnotherThreadEndsTheSessionIsToldOfTheLoss() {
+        LockSession session = locks.openSession();
+        LockHandle handle = session.lock(A);
+        CompletableFuture<Long> loss = lossOf(handle);
+        ((SessionLocks) session).kept().onEnd(ended -> handle.closeAsync());
+        node.tell(new NodeEffect.Loss.OfSession(session.id()));
+        assertAbout(0, node.await(loss));
+    }
+
+    @Test
+    void aLostGrantThatIsGivenBackDoesNotBlockItsOwner() {
+        CompletableFuture<LockHandle> grant = locks.lockAsync(A);
+        node.await(grant);
+        locks.administration().forceRelease("a");
+        assertEquals(
+                "not-holder",
+                assertThrows(NotHolderException.class, () -> locks.lock(A))
+                        .refusal()
+                        .code());
+        locks.clientSessions().giveBack(grant);
+        CompletableFuture<LockHandle> again = locks.lockAsync(A);
+        CompletableFuture<Long> loss = lossOf(node.await(again));
+        locks.clientSessions().giveBack(again);
+        assertAbout(node.millis(), node.await(loss));
     }
 }
