@@ -151,6 +151,46 @@ class KubernetesManifestTest {
     }
 
     @ParameterizedTest
+    @MethodSource("workloads")
+    void aPodAnswersUntilItHasLeftItsServices(String workload) {
+        JsonNode pause = container(workload).at("/lifecycle/preStop/exec/command");
+        assertEquals("sleep", pause.get(0).asText());
+        int grace = specs.get(workload)
+                .at("/template/spec/terminationGracePeriodSeconds")
+                .asInt();
+        assertTrue(pause.get(1).asInt() >= 2 && grace - pause.get(1).asInt() >= 20, pause::toString);
+    }
+
+    @Test
+    void theSecureVariantAddsToThePlainOneAndProbesOverTls() throws IOException {
+        List<String> secure = settings("secure.yaml");
+        List<String> plain = settings("sinkron.yaml").stream()
+                .map(line -> line.contains("httpGet") ? line.replace("}", ", scheme: HTTPS}") : line)
+                .toList();
+        assertEquals(
+                List.of(), plain.stream().filter(line -> !secure.contains(line)).toList());
+        assertTrue(secure.contains("kind: NetworkPolicy"));
+    }
+
+    private static List<String> settings(String file) throws IOException {
+        return Files.readAllLines(Path.of("kubernetes", file)).stream()
+                .filter(line -> !line.strip().startsWith("#"))
+                .toList();
+    }
+
+    @Test
+    void theMaintenancePodHasTheImageAndThePeersOfTheMembers() throws IOException {
+        JsonNode pod = new YAMLMapper()
+                .readTree(Path.of("kubernetes", "maintenance", "pod.yaml").toFile());
+        assertEquals(container("StatefulSet sinkron").get("image"), pod.at("/spec/containers/0/image"));
+        assertEquals(
+                environment("StatefulSet sinkron").get("SINKRON_PEERS"),
+                pod.at("/spec/containers/0/env/1/value").asText());
+        assertEquals(
+                specs.get("StatefulSet sinkron").at("/template/spec/securityContext"), pod.at("/spec/securityContext"));
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"sinkron", "shop"})
     void allFoundersMayRunOnOneMachine(String name) {
         JsonNode apart = specs.get("StatefulSet " + name).at("/template/spec/affinity/podAntiAffinity");
