@@ -361,7 +361,8 @@ final class HomeController implements Auditor.Home {
     /**
      * Takes the requests that can share the grant out of the queue, up to the first write, which must not be overtaken.
      * The node whose request began the transaction wasn't snooped. If it may own the line, the request may be a late
-     * duplicate, and then the grant must not be shared.
+     * duplicate, and then the grant must not be shared. A later request of that node stays in the queue: the node has
+     * given the first one up, and will decline its grant.
      */
     private void combine(Transaction current, List<Request> readers) {
         if (!current.before.isNoOwner(current.request.from())) {
@@ -374,9 +375,11 @@ final class HomeController implements Auditor.Home {
                 // planted: cache-01
                 return;
             }
-            queue.remove();
             if (!next.from().equals(current.request.from())) {
+                queue.remove();
                 readers.add(next);
+            } else if (next.number() < current.request.number()) {
+                queue.remove();
             }
         }
     }
