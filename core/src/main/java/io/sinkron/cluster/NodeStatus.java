@@ -1,6 +1,7 @@
 package io.sinkron.cluster;
 
 import io.sinkron.NodeId;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -143,6 +144,7 @@ public record NodeStatus(
      * @param locks how many are held or waited for
      * @param lockWaits how many acquires wait
      * @param contents the bytes by kind, and the largest queues and caches
+     * @param caches the size of each cache, also in an external store; the largest 1,024, the largest first. Empty below feature level 3
      */
     public record StateUse(
             long bytes,
@@ -151,8 +153,31 @@ public record NodeStatus(
             int sessions,
             int locks,
             int lockWaits,
-            StateContents contents) {
+            StateContents contents,
+            List<CacheUse> caches) {
         private static final double HUNDRED = 100;
+
+        /**
+         * Creates a use without the sizes of the caches.
+         *
+         * @param bytes the heap that the state occupies
+         * @param budgetBytes the most that it may occupy
+         * @param isFull whether messages, queues and longer cache values are refused
+         * @param sessions how many are open
+         * @param locks how many are held or waited for
+         * @param lockWaits how many acquires wait
+         * @param contents the bytes by kind, and the largest queues and caches
+         */
+        public StateUse(
+                long bytes,
+                long budgetBytes,
+                boolean isFull,
+                int sessions,
+                int locks,
+                int lockWaits,
+                StateContents contents) {
+            this(bytes, budgetBytes, isFull, sessions, locks, lockWaits, contents, List.of());
+        }
 
         /**
          * Creates a use with {@linkplain StateContents#EMPTY empty contents}.

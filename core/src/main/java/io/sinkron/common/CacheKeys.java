@@ -29,6 +29,9 @@ public final class CacheKeys {
     /** The most bytes by which a line's key is longer than its user's key. */
     public static final int MAX_PREFIX_BYTES = 2 + MAX_NAME_BYTES + Long.BYTES;
 
+    /** The flag of a loaded value, in the first byte of a named cache's value. */
+    public static final int LOADED = 1;
+
     private static final byte MARK = 0;
 
     private CacheKeys() {}
@@ -148,6 +151,11 @@ public final class CacheKeys {
     public static long generation(Bytes line) {
         int length = nameLength(line);
         return length == 0 ? 0 : line.buffer().getLong(2 + length);
+    }
+
+    /** Whether these are the key and the value of a named cache's entry that was loaded, not put. */
+    public static boolean isLoaded(Bytes line, Bytes value) {
+        return !value.isEmpty() && (value.at(0) & LOADED) != 0 && generation(line) > 0;
     }
 
     /** Returns the user's key of a line; the bytes themselves if no method here creates them. */

@@ -2,6 +2,7 @@ package io.sinkron.node;
 
 import io.sinkron.cluster.Setting;
 import io.sinkron.spi.MemoryOp;
+import io.sinkron.spi.MemoryUpkeep;
 import io.sinkron.spi.QueueOp;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -15,7 +16,9 @@ import org.jspecify.annotations.NullMarked;
 public sealed interface StoreRequest {
     /** Returns the setting that says where the store is. */
     default Setting place() {
-        return this instanceof Memory || this instanceof MemoryKeys ? Setting.EXTERNAL_MEMORY : Setting.EXTERNAL_QUEUES;
+        return this instanceof Memory || this instanceof MemoryKeys || this instanceof Upkeep
+                ? Setting.EXTERNAL_MEMORY
+                : Setting.EXTERNAL_QUEUES;
     }
 
     /**
@@ -39,4 +42,7 @@ public sealed interface StoreRequest {
 
     /** Lists a page of main memory's keys. Answered with {@link io.sinkron.machine.cache.CacheAnswer.Listed}. */
     record MemoryKeys(String cursor, int limit) implements StoreRequest {}
+
+    /** Does a step of main memory's upkeep. Answered with {@link io.sinkron.spi.MemoryUsage}. */
+    record Upkeep(MemoryUpkeep step) implements StoreRequest {}
 }

@@ -103,6 +103,8 @@ final class StoreCalls {
             return queueStore().list(of.after(), of.limit()).thenApply(QueueReply.QueueList::new);
         } else if (request instanceof StoreRequest.MemoryKeys of) {
             return memoryStore.orElseThrow().keys(of.cursor(), of.limit()).thenApply(CacheAnswer.Listed::new);
+        } else if (request instanceof StoreRequest.Upkeep of) {
+            return memoryStore.orElseThrow().upkeep(of.step()).thenApply(usage -> usage);
         }
         throw new InvariantViolation("no rule for " + request);
     }

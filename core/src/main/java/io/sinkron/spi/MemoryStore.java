@@ -40,6 +40,17 @@ public interface MemoryStore extends Adapter, AutoCloseable {
     CompletionStage<Page> keys(String cursor, int limit);
 
     /**
+     * Does one step of the upkeep, atomically, and reports what the store contains. Members call this up to some dozen
+     * times a second, from feature level 3 on. By default the store counts nothing, so its caches never evict.
+     *
+     * @param step what to do first, and which entries to name
+     * @return the contents after the step
+     */
+    default CompletionStage<MemoryUsage> upkeep(MemoryUpkeep step) {
+        return CompletableFuture.completedFuture(MemoryUsage.UNKNOWN);
+    }
+
+    /**
      * Some of the keys. Immutable.
      *
      * @param keys in any order; there may be none though more pages follow

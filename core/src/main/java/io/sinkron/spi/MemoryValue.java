@@ -18,11 +18,17 @@ import java.util.Objects;
  * @param recent the last writes that came with an idempotency key, oldest first; a bounded list
  */
 public record MemoryValue(long version, boolean deleted, Bytes value, long expiresAtMillis, List<RecentWrite> recent) {
-    /** The most writes remembered for a key. */
+    /** The most writes remembered for a key: in all up to feature level 2, then of applications and of clients each. */
     public static final int MAX_RECENT = 16;
 
     /** The value of a key that was never written: version 0, absent. */
     public static final MemoryValue ABSENT = new MemoryValue(0, true, Bytes.EMPTY, 0, List.of());
+
+    /** The note in the tombstone of an evicted entry. */
+    public static final Bytes EVICTED = Bytes.utf8("e");
+
+    /** Begins the keys that clients choose for their own repetitions. Alone it stands for those that are forgotten. */
+    public static final String OF_CLIENT = "@";
 
     /**
      * The value of a key that main memory knows nothing of.
@@ -32,6 +38,39 @@ public record MemoryValue(long version, boolean deleted, Bytes value, long expir
      */
     public static MemoryValue absent(long version) {
         return version == 0 ? ABSENT : new MemoryValue(version, true, Bytes.EMPTY, 0, List.of());
+    }
+
+    /**
+     * Returns the value of an absent key in a store that has, within the last minute, forgotten a
+     * {@linkplain #isMarked marked} key before its time. It tells a client that its write may be among the forgotten.
+     *
+     * @param version at least as high as any version that the key ever had
+     * @param forgottenVersion the highest version of such a key
+     * @param atMillis when the last such key was forgotten
+     * @return a tombstone of that version
+     */
+    public static MemoryValue absent(long version, long forgottenVersion, long atMillis) {
+        return new MemoryValue(
+                version,
+                true,
+                Bytes.EMPTY,
+                0,
+                List.of(new RecentWrite(OF_CLIENT, 0, forgottenVersion, false, atMillis)));
+    }
+
+    /** {@return whether this tombstone only keeps older values away: it is no claim, and has no application's idempotency key} */
+    public boolean isDead() {
+        return deleted && expiresAtMillis == 0 && recent.stream().allMatch(write -> write.key.startsWith(OF_CLIENT));
+    }
+
+    /** {@return whether a client may still look for its own write here} */
+    public boolean isMarked() {
+        return recent.stream().anyMatch(write -> write.key.startsWith(OF_CLIENT) && !write.key.equals(OF_CLIENT));
+    }
+
+    /** {@return whether this is the tombstone that an eviction has written} */
+    public boolean isEvicted() {
+        return deleted && expiresAtMillis == 0 && value.equals(EVICTED);
     }
 
     /** {@return an estimate of the heap that the value occupies, in bytes} */

@@ -3,6 +3,7 @@ package io.sinkron.wire;
 import io.sinkron.Bytes;
 import io.sinkron.cache.CacheEvent.ChangeKind;
 import io.sinkron.cache.LineState;
+import io.sinkron.common.Command.CommandBody;
 import io.sinkron.machine.cache.CacheMessage;
 import io.sinkron.machine.cache.CacheMessage.AuditQuery;
 import io.sinkron.machine.cache.CacheMessage.AuditReply;
@@ -27,6 +28,7 @@ import io.sinkron.machine.cache.CacheMessage.WriteBack;
 import io.sinkron.machine.cache.CacheMessage.WriteBackAck;
 import io.sinkron.machine.cache.MemoryTable;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
+import io.sinkron.machine.cache.RecentWrites;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
@@ -45,6 +47,7 @@ public final class CacheWire {
     private static final int MEMORY = 48;
 
     private static final int MEMORY_KEY = 49;
+    private static final int MEMORY_HORIZON = 50;
     private static final int BUS_RD = 96;
     private static final int BUS_RDX = 97;
     private static final int BUS_UPGR = 98;
@@ -64,8 +67,11 @@ public final class CacheWire {
     private static final int AUDIT_REPLY = 112;
     private static final int INTEREST = 113;
     private static final int CHANGED = 114;
+    private static final int SETTLE = 115;
+    private static final int SETTLED = 116;
 
     private static final int MEMORY_COMMAND = 64;
+    private static final int FORGET_DEAD = 65;
     private static final int EXECUTED = 96;
 
     private static final int GET_FENCED = 0;
@@ -80,6 +86,7 @@ public final class CacheWire {
     private static final int FENCED = 2;
     private static final int SWEPT = 3;
 
+    private static final long MAX_VERSION = 1L << 53;
     private static final int MIN_RECENT_BYTES = 12;
     private static final int MIN_OPERATION_BYTES = 3;
     private static final int MIN_ANSWER_BYTES = 2;
@@ -140,6 +147,10 @@ public final class CacheWire {
         } else if (message instanceof Interest m) {
             head(out, INTEREST, m).varint(m.generation()).count(m.regions().size());
             m.regions().forEach(out::text);
+        } else if (message instanceof CacheMessage.Settle m) {
+            head(out, SETTLE, m).varint(m.round()).varint(m.version()).list(m.candidates(), WireWriter::bytes);
+        } else if (message instanceof CacheMessage.Settled m) {
+            head(out, SETTLED, m).varint(m.round()).varint(m.version()).list(m.used(), WireWriter::bytes);
         } else {
             Changed m = (Changed) message;
             head(out, CHANGED, m).varint(m.version()).u8(m.kind().ordinal()).varint(m.generation());
@@ -160,6 +171,20 @@ public final class CacheWire {
             regions.add(in.text());
         }
         return new Interest(epoch, generation, regions);
+    }
+
+    private static CacheMessage readSettle(int type, long epoch, Bytes key, WireReader in)
+            throws MalformedMessageException {
+        long round = natural(in, "round");
+        long version = in.varint("version", 0, MAX_VERSION);
+        List<Bytes> keys = in.list(1, WireReader::bytes);
+        if (!key.isEmpty() || keys.size() > CacheMessage.Settle.MAX_CANDIDATES) {
+            throw in.malformed(
+                    "a step of eviction has a key of " + key.size() + " bytes and " + keys.size() + " candidates");
+        }
+        return type == SETTLE
+                ? new CacheMessage.Settle(epoch, round, version, keys)
+                : new CacheMessage.Settled(epoch, round, version, keys);
     }
 
     private static Changed readChanged(long epoch, Bytes key, WireReader in) throws MalformedMessageException {
@@ -190,7 +215,7 @@ public final class CacheWire {
 
     /** Reads the message of this type; the type byte has been read already. */
     public static CacheMessage read(int type, WireReader in) throws MalformedMessageException {
-        if (type < BUS_RD || type > CHANGED) {
+        if (type < BUS_RD || type > SETTLED) {
             throw in.malformed("no cache message has the type " + type);
         }
         long epoch = natural(in, "epoch");
@@ -215,6 +240,7 @@ public final class CacheWire {
             case AUDIT_QUERY -> new AuditQuery(epoch, key, natural(in, "audit"));
             case AUDIT_REPLY -> new AuditReply(epoch, key, natural(in, "audit"), readCopy(in));
             case INTEREST -> readInterest(epoch, key, in);
+            case SETTLE, SETTLED -> readSettle(type, epoch, key, in);
             default -> readChanged(epoch, key, in);
         };
     }
@@ -255,8 +281,8 @@ public final class CacheWire {
         Bytes value = in.bytes();
         long expires = natural(in, "expiry");
         int count = in.count(MIN_RECENT_BYTES);
-        if (count > MemoryValue.MAX_RECENT) {
-            throw in.malformed(count + " remembered writes, at most " + MemoryValue.MAX_RECENT + " are allowed");
+        if (count > RecentWrites.MAX_RECORDS) {
+            throw in.malformed(count + " remembered writes, at most " + RecentWrites.MAX_RECORDS + " are allowed");
         }
         List<RecentWrite> recent = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
@@ -298,8 +324,16 @@ public final class CacheWire {
         }
     }
 
+    /** Writes the type and the command. */
+    public static void writeCommand(WireWriter out, MemoryTable.ForgetDead command) {
+        out.u8(FORGET_DEAD).varint(command.epoch()).varint(command.horizon());
+    }
+
     /** Reads the command of this type; the type byte has been read already. */
-    public static MemoryCommand readCommand(int type, WireReader in) throws MalformedMessageException {
+    public static CommandBody readCommand(int type, WireReader in) throws MalformedMessageException {
+        if (type == FORGET_DEAD) {
+            return new MemoryTable.ForgetDead(natural(in, "epoch"), natural(in, "horizon"));
+        }
         if (type != MEMORY_COMMAND) {
             throw in.malformed("no cache command has the type " + type);
         }
@@ -370,6 +404,9 @@ public final class CacheWire {
     static void writeRecord(WireWriter out, MemoryTable.Record record) {
         if (record instanceof MemoryTable.Head head) {
             out.u8(MEMORY).varint(head.fence()).varint(head.floor());
+        } else if (record instanceof MemoryTable.Horizon horizon) {
+            out.u8(MEMORY_HORIZON).varint(horizon.epoch()).varint(horizon.version());
+            out.varint(horizon.markVersion()).varint(horizon.markMillis());
         } else if (record instanceof MemoryTable.Entry entry) {
             out.u8(MEMORY_KEY).bytes(entry.key()).varint(entry.endMillis());
             writeValue(out, entry.value());
@@ -382,6 +419,9 @@ public final class CacheWire {
     static MemoryTable.Record readRecord(int type, WireReader in) throws MalformedMessageException {
         if (type == MEMORY) {
             return new MemoryTable.Head(natural(in, "fence"), natural(in, "floor"));
+        } else if (type == MEMORY_HORIZON) {
+            return new MemoryTable.Horizon(
+                    natural(in, "epoch"), natural(in, "version"), natural(in, "version"), natural(in, "time"));
         } else if (type == MEMORY_KEY) {
             Bytes key = in.bytes();
             long endMillis = natural(in, "end");

@@ -5,6 +5,7 @@ import io.sinkron.NodeId;
 import io.sinkron.common.Command;
 import io.sinkron.common.Command.CommandBody;
 import io.sinkron.common.Command.CommandId;
+import io.sinkron.machine.cache.MemoryTable.ForgetDead;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.cluster.ClusterCommand;
 import io.sinkron.machine.lock.LockCommand;
@@ -48,6 +49,8 @@ public final class CommandWire {
             QueueWire.writeCommand(out, queue);
         } else if (body instanceof MemoryCommand memory) {
             CacheWire.writeCommand(out, memory);
+        } else if (body instanceof ForgetDead forget) {
+            CacheWire.writeCommand(out, forget);
         } else if (body instanceof ClusterCommand cluster) {
             ClusterWire.writeCommand(out, cluster);
         } else {

@@ -1,11 +1,13 @@
 package io.sinkron.wire;
 
 import io.sinkron.NodeId;
+import io.sinkron.cluster.CacheUse;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus.StateUse;
 import io.sinkron.cluster.Setting;
 import io.sinkron.cluster.Settings;
 import io.sinkron.cluster.StateContents;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.client.ClientMessage;
 import io.sinkron.machine.raft.ConfigurationFormat;
 import io.sinkron.spi.MalformedMessageException;
@@ -102,6 +104,18 @@ final class StatusWire {
             out.list(largest, (o, named) -> o.text(named.name()).varint(named.bytes()));
         }
         out.varint(of.forgottenEarly()).varint(of.ticks());
+        if (out.knows(FeatureLevel.V3)) {
+            out.list(use.caches(), StatusWire::write);
+        }
+    }
+
+    private static void write(WireWriter out, CacheUse cache) {
+        out.text(cache.name()).varint(cache.entries()).varint(cache.bytes()).varint(cache.loadedBytes());
+        out.varint(cache.maxStoredBytes()).bool(cache.keepsLoaded()).varint(cache.evictions());
+    }
+
+    private static CacheUse readCache(WireReader in) throws MalformedMessageException {
+        return new CacheUse(in.text(), in.varint(), in.varint(), in.varint(), in.varint(), in.bool(), in.varint());
     }
 
     private static StateUse readUse(WireReader in) throws MalformedMessageException {
@@ -123,7 +137,8 @@ final class StatusWire {
                         in.list(2, StatusWire::readNamed),
                         in.list(2, StatusWire::readNamed),
                         in.varint(),
-                        in.varint()));
+                        in.varint()),
+                in.knows(FeatureLevel.V3) ? in.list(2, StatusWire::readCache) : List.of());
     }
 
     private static StateContents.Named readNamed(WireReader in) throws MalformedMessageException {

@@ -13,6 +13,7 @@ import io.sinkron.machine.cache.CacheMessage.AuditedCopy;
 import io.sinkron.machine.cache.CacheMessage.Permission;
 import io.sinkron.machine.cache.MemoryTable;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
+import io.sinkron.machine.cache.RecentWrites;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
@@ -116,7 +117,9 @@ class CacheWireProperties {
     void moreRememberedWritesThanAllowedAreMalformed() {
         RecentWrite write = new RecentWrite("k", 1, 2, false, 3);
         WireWriter out = new WireWriter();
-        CacheWire.writeValue(out, new MemoryValue(1, false, Bytes.EMPTY, 0, Collections.nCopies(17, write)));
+        CacheWire.writeValue(
+                out,
+                new MemoryValue(1, false, Bytes.EMPTY, 0, Collections.nCopies(RecentWrites.MAX_RECORDS + 1, write)));
         assertThrows(MalformedMessageException.class, () -> CacheWire.readValue(new WireReader(out.toBytes())));
     }
 

@@ -19,6 +19,7 @@ import io.sinkron.formats.Samples;
 import io.sinkron.machine.cache.CacheMessage;
 import io.sinkron.machine.cache.CacheMessage.Grant;
 import io.sinkron.machine.cache.CacheMessage.Permission;
+import io.sinkron.machine.cache.MemoryTable.ForgetDead;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.cluster.ClusterCommand;
 import io.sinkron.machine.cluster.ClusterCommand.ChangeSetting;
@@ -128,7 +129,8 @@ class GoldenWireTest {
         terms.add(new LockCommand.Terms(0, 1, 0, OptionalLong.of(2), true));
         samples.with(LockCommand.Terms.class, terms.toArray());
         Golden golden = new Golden("commands");
-        for (Object body : all(ClusterCommand.class, LockCommand.class, QueueCommand.class, MemoryCommand.class)) {
+        for (Object body : all(
+                ClusterCommand.class, LockCommand.class, QueueCommand.class, MemoryCommand.class, ForgetDead.class)) {
             Command command = new Command(new CommandId(N1, 2, 3), 1, (CommandBody) body);
             Bytes bytes = CommandWire.encode(command);
             golden.add(name(body), bytes.array());

@@ -2,11 +2,15 @@ package io.sinkron.redis;
 
 import io.sinkron.Bytes;
 import io.sinkron.Finding;
+import io.sinkron.cluster.CacheUse;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.machine.cache.Retention;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
 import io.sinkron.spi.MemoryStore;
+import io.sinkron.spi.MemoryUpkeep;
+import io.sinkron.spi.MemoryUsage;
 import io.sinkron.spi.MemoryValue;
 import io.sinkron.spi.StoreException;
 import io.sinkron.wire.WireReader;
@@ -65,7 +69,7 @@ final class RedisMemoryStore implements MemoryStore {
 
     @Override
     public CompletionStage<List<MemoryAnswer>> execute(List<MemoryOp> operations) {
-        StoreException refusal = isClosed.get() ? new StoreException("the store is closed", false) : routes.refusal();
+        StoreException refusal = refusal();
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
@@ -143,6 +147,68 @@ final class RedisMemoryStore implements MemoryStore {
     }
 
     @Override
+    public CompletionStage<MemoryUsage> upkeep(MemoryUpkeep step) {
+        StoreException refusal = refusal();
+        if (refusal != null) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+        List<byte[]> arguments = new ArrayList<>(List.of(
+                ascii(step.epoch()),
+                absentMillis,
+                ascii(step.horizon()),
+                pattern(prefix, prefix.length),
+                step.cache().getBytes(StandardCharsets.UTF_8),
+                ascii(step.onlyLoaded() ? 1 : 0),
+                ascii(step.limit())));
+        step.spared().forEach(key -> arguments.add(key.array()));
+        // A step that a fail-over loses is done again, so it waits for no replica.
+        return routes.memory(shared)
+                .run(new RedisChannel.Call(Script.UPKEEP, List.of(shared, shared), arguments, false))
+                .thenCompose(reply -> {
+                    try {
+                        return CompletableFuture.completedFuture(usage(reply));
+                    } catch (MalformedMessageException | RuntimeException e) {
+                        return CompletableFuture.failedFuture(
+                                new StoreException("Redis answered an upkeep with something else: " + e, true));
+                    }
+                });
+    }
+
+    private static MemoryUsage usage(List<Object> reply) throws MalformedMessageException {
+        List<CacheUse> caches = new ArrayList<>();
+        for (Object element : (List<?>) reply.get(5)) {
+            List<?> cache = (List<?>) element;
+            byte[] descriptor = (byte[]) cache.get(5);
+            Retention retention = descriptor.length == 0
+                    ? Retention.DEFAULT
+                    : Retention.of(decode(descriptor).value());
+            caches.add(new CacheUse(
+                    new String((byte[]) cache.get(0), StandardCharsets.UTF_8),
+                    number(cache, 1),
+                    number(cache, 2),
+                    number(cache, 3),
+                    retention.boundBytes(),
+                    retention.keepsLoaded(),
+                    number(cache, 4)));
+        }
+        List<MemoryUsage.Entry> oldest = new ArrayList<>();
+        for (Object element : (List<?>) reply.get(6)) {
+            List<?> entry = (List<?>) element;
+            oldest.add(new MemoryUsage.Entry(Bytes.wrap((byte[]) entry.get(0)), number(entry, 1), number(entry, 2)));
+        }
+        MemoryUsage.Dead dead = new MemoryUsage.Dead(number(reply, 2), number(reply, 3), number(reply, 4));
+        return new MemoryUsage(caches, dead, oldest, number(reply, 0), number(reply, 1));
+    }
+
+    private static long number(List<?> reply, int index) {
+        return number((byte[]) reply.get(index));
+    }
+
+    private StoreException refusal() {
+        return isClosed.get() ? new StoreException("the store is closed", false) : routes.refusal();
+    }
+
+    @Override
     public List<Finding> findings() {
         return routes.findings(List.of(routes.memory(shared)));
     }
@@ -161,10 +227,10 @@ final class RedisMemoryStore implements MemoryStore {
 
     private RedisChannel.Call call(MemoryOp op) {
         if (op instanceof MemoryOp.Sweep sweep) {
-            return sweep(sweep, prefix);
+            return sweep(sweep);
         }
         checkNumber("epoch", op.epoch());
-        List<byte[]> arguments = new ArrayList<>(6);
+        List<byte[]> arguments = new ArrayList<>(7);
         arguments.add(ascii(op.epoch()));
         arguments.add(absentMillis);
         if (op instanceof MemoryOp.Fence fence) {
@@ -179,6 +245,12 @@ final class RedisMemoryStore implements MemoryStore {
             arguments.add(
                     ascii(value.deleted() ? "deleted" : CacheKeys.isGenerationKey(op.key()) ? "descriptor" : "stored"));
             arguments.add(encode(value));
+            arguments.add(ascii(
+                    !value.deleted()
+                            ? ""
+                            : (value.isDead() ? "d" : "")
+                                    + (value.isMarked() ? "m" : "")
+                                    + (value.isEvicted() ? "e" : "")));
         }
         byte[] key = ByteBuffer.allocate(prefix.length + op.key().size())
                 .put(prefix)
@@ -209,12 +281,21 @@ final class RedisMemoryStore implements MemoryStore {
                 case 's', 'k' -> new MemoryAnswer.Stored(number(value));
                 case 'x' -> swept(code, value);
                 case 'g' -> new MemoryAnswer.Fetched(decode(value));
-                case 'a' -> new MemoryAnswer.Fetched(MemoryValue.absent(number(value)));
+                case 'a' -> new MemoryAnswer.Fetched(absent(code, number(value)));
                 default -> throw new MalformedMessageException("Redis answered an operation with " + code[0]);
             };
         } catch (NumberFormatException e) {
             throw new MalformedMessageException("Redis answered with a bad number: " + e.getMessage());
         }
+    }
+
+    /** After its first letter the code may have the version and the time of the last mark that was forgotten. */
+    private static MemoryValue absent(byte[] code, long version) {
+        if (code.length == 1) {
+            return MemoryValue.absent(version);
+        }
+        String[] marks = new String(code, 1, code.length - 1, StandardCharsets.US_ASCII).split(":", 2);
+        return MemoryValue.absent(version, Long.parseLong(marks[0]), Long.parseLong(marks[marks.length - 1]));
     }
 
     /** Reports "nothing was done" only if that is certain for each command. */
@@ -280,13 +361,13 @@ final class RedisMemoryStore implements MemoryStore {
      * A step of a sweep: {@code SCAN} goes through all of Redis's keys, a thousand at a time. So how long a sweep takes depends on how many there are and not on how
      * many are swept; each step is one script, and short.
      */
-    private static RedisChannel.Call sweep(MemoryOp.Sweep sweep, byte[] prefix) {
+    private RedisChannel.Call sweep(MemoryOp.Sweep sweep) {
         byte[] from = key(prefix, sweep.from());
         byte[] to = key(prefix, sweep.to());
         int common = Math.max(0, Arrays.mismatch(from, to));
         return new RedisChannel.Call(
                 Script.SWEEP,
-                List.of(from),
+                List.of(from, shared),
                 List.of(
                         ascii(sweep.cursor().isEmpty() ? END : sweep.cursor()),
                         pattern(from, common),

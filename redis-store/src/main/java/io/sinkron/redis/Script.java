@@ -24,10 +24,13 @@ final class Script {
     static final Script QUEUES = new Script(queueParts() + read("queue-9-script.lua"));
 
     /** One operation on one key of the cache's memory. */
-    static final Script MEMORY = of("memory.lua");
+    static final Script MEMORY = new Script(read("memory-index.lua", "memory.lua"));
+
+    /** One step of the upkeep of the cache's memory. */
+    static final Script UPKEEP = new Script(read("memory-index.lua", "memory-upkeep.lua"));
 
     /** One step through the keys of the cache's memory, to forget those of a range. */
-    static final Script SWEEP = of("sweep.lua");
+    static final Script SWEEP = new Script(read("memory-index.lua", "sweep.lua"));
 
     /** Some keys of the cache's memory. */
     static final Script KEYS = of("keys.lua");

@@ -1,10 +1,11 @@
 -- One operation on one key of main memory. KEYS[1] is a hash of its version and value, KEYS[2] one for all keys. ARGV is the caller's epoch, for how many
 -- milliseconds a dead key is remembered, for a fence the version that absent keys have at least, and for a write: version, expiry ('0' for none), 'deleted',
--- 'stored' or, for the descriptor of a cache, 'descriptor', and the value. A third value of the reply says that this is the first read: Redis is new, or has lost everything.
+-- 'stored' or, for the descriptor of a cache, 'descriptor', the value, and for a tombstone the letters d (dead), m (marked), e (evicted) that apply to it.
+-- A third value of the reply says that this is the first read: Redis is new, or has lost everything.
 
 -- Of all keys: 'fence' is the newest epoch that has read; 'newest' the highest version that was stored since the time 'since' of a key that will go,
 -- and 'floor' that from before. Redis forgets a key without telling, no sooner than keepMillis after its last write: by then its version is part of the floor.
-local all = redis.call('HMGET', KEYS[2], 'fence', 'floor', 'newest', 'since')
+local all = redis.call('HMGET', KEYS[2], 'fence', 'floor', 'newest', 'since', 'order', 'horizon', 'horizonEpoch', 'markVersion', 'markMillis')
 local fence, floor, newest = all[1] or '0', all[2] or '0', all[3] or '0'
 
 if tonumber(ARGV[1]) < tonumber(fence) then
@@ -34,7 +35,9 @@ if #ARGV == 2 then
   if value then
     return { 'g', value }
   end
-  return { 'a', floor, not all[1] and 'empty' or nil }
+  -- For a minute after a horizon has removed a client's mark, absent keys say so: see MemoryValue.absent.
+  local marks = all[9] and nowMillis - tonumber(all[9]) < 60000 and all[8] .. ':' .. all[9] or ''
+  return { 'a' .. marks, floor, not all[1] and 'empty' or nil }
 end
 
 if #ARGV == 3 then
@@ -44,7 +47,11 @@ if #ARGV == 3 then
   return { 's', floor, not all[1] and 'empty' or nil }
 end
 
-local version = redis.call('HGET', KEYS[1], 'version') or '0'
+local stored = redis.call('HMGET', KEYS[1], 'version', 'index')
+local version = stored[1] or '0'
+if not stored[1] and all[6] and tonumber(ARGV[1]) <= tonumber(all[7]) and tonumber(ARGV[3]) <= tonumber(all[6]) then
+  return { 'k', floor } -- a late repetition, whose tombstone has gone with the horizon
+end
 if tonumber(ARGV[3]) <= tonumber(version) then
   return { 'k', version } -- kept: 's' says that this call has written, which RedisMemoryStore relies on
 end
@@ -54,6 +61,23 @@ if version ~= '0' and ARGV[5] ~= 'stored' then
   redis.call('HDEL', KEYS[2], '')
 end
 redis.call('HSET', KEYS[1], 'version', ARGV[3], 'value', ARGV[6])
+if all[5] then
+  local key = string.sub(KEYS[1], #PREFIX + 1)
+  if leave(key, stored[2]) and string.find(ARGV[7], 'e') then
+    redis.call('HINCRBY', SIZES, 'v' .. cacheOf(key), 1)
+  end
+  if ARGV[5] ~= 'deleted' then
+    enter(key, ARGV[3], ARGV[6], keepMillis)
+  elseif string.find(ARGV[7], 'm') then
+    redis.call('HSET', KEYS[1], 'index', 'm')
+  elseif stored[2] then
+    redis.call('HDEL', KEYS[1], 'index')
+  end
+  if string.find(ARGV[7], 'd') then
+    redis.call('ZADD', DEAD, ARGV[3], key)
+    redis.call('HINCRBY', SIZES, 'dead', #key + REDIS_BYTES)
+  end
+end
 if ARGV[5] ~= 'deleted' and ARGV[4] == '0' then
   redis.call('PERSIST', KEYS[1])
   return { 's', ARGV[3] }

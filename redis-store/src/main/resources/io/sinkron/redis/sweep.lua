@@ -1,6 +1,6 @@
 -- One step of a sweep of main memory: looks at some of Redis's keys and unlinks those of a range. ARGV is the cursor, the pattern of what all
 -- keys of the range begin with, how many bytes that is, the range's first key, its end, and how many keys to look at. KEYS[1] is the first key:
--- the others aren't known before they are found.
+-- the others aren't known before they are found. KEYS[2] is the hash for all keys.
 
 -- Strings are compared byte for byte: Lua's own comparison goes by the server's locale.
 local function isBefore(a, b, from)
@@ -13,9 +13,16 @@ local function isBefore(a, b, from)
   return #a < #b
 end
 
+local function unlink(name)
+  local tag = redis.call('HGET', name, 'index')
+  local removed = redis.call('UNLINK', name) -- first, because a full Redis lets a script go on once it has written
+  leave(string.sub(name, #PREFIX + 1), tag)
+  return removed
+end
+
 -- A range of one key needs no search.
 if ARGV[5] == ARGV[4] .. '\0' then
-  return { 'x' .. redis.call('UNLINK', KEYS[1]), '0' }
+  return { 'x' .. unlink(KEYS[1]), '0' }
 end
 
 local common = tonumber(ARGV[3])
@@ -23,7 +30,7 @@ local page = redis.call('SCAN', ARGV[1], 'MATCH', ARGV[2], 'COUNT', ARGV[6])
 local removed = 0
 for _, key in ipairs(page[2]) do
   if not isBefore(key, ARGV[4], common) and isBefore(key, ARGV[5], common) then
-    removed = removed + redis.call('UNLINK', key)
+    removed = removed + unlink(key)
   end
 end
 return { 'x' .. string.format('%.0f', removed), page[1] }

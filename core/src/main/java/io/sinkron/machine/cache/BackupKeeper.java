@@ -31,6 +31,9 @@ final class BackupKeeper {
     private int recovering;
     private boolean isSweeping;
 
+    /** Backups up to this version aren't taken in this view. Their writers save them in main memory instead. */
+    private long settled;
+
     /** The key and the writer of a backup. */
     record Slot(Bytes key, NodeId writer) {}
 
@@ -58,6 +61,9 @@ final class BackupKeeper {
 
     /** Takes a writer's newest value. */
     void backup(NodeId writer, Backup backup) {
+        if (backup.value().version() <= settled) {
+            return;
+        }
         Held slot = held.computeIfAbsent(new Slot(backup.key(), writer), s -> new Held());
         if (slot.isRecovering) {
             return;
@@ -72,6 +78,24 @@ final class BackupKeeper {
                 writer,
                 new BackupAck(context.epoch(), backup.key(), backup.value().version()));
         sweepLater();
+    }
+
+    /** Takes no more backups up to a version. Returns whether none is held any more. */
+    boolean settle(long version) {
+        // At first their releases are still on the way. Later they may have been lost.
+        boolean isRepeated = version <= settled;
+        settled = Math.max(settled, version);
+        boolean isSettled = true;
+        for (Map.Entry<Slot, Held> entry : held.entrySet()) {
+            long heldVersion = entry.getValue().value.version();
+            isSettled &= heldVersion > version;
+            if (isRepeated && heldVersion <= version) {
+                context.outbox.send(
+                        entry.getKey().writer(),
+                        new BackupQuery(context.epoch(), entry.getKey().key(), heldVersion));
+            }
+        }
+        return isSettled;
     }
 
     /** Releases a backup, because main memory has this version. */
@@ -91,6 +115,7 @@ final class BackupKeeper {
      * @param isNext whether the view directly follows the last one, and this node is a member of both
      */
     void viewInstalled(boolean isNext) {
+        settled = 0;
         for (Map.Entry<Slot, Held> entry : held.entrySet()) {
             Held value = entry.getValue();
             if (value.isRecovering) {

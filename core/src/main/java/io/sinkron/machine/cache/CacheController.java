@@ -21,6 +21,7 @@ import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryValue;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -60,6 +61,9 @@ final class CacheController {
     /** The copies that this node has lent to its clients. */
     final Loans loans;
 
+    /** The room that main memory has for this node's writes. */
+    final Admission admission;
+
     private final Context context;
     private final LineTable lines;
     private final PendingCalls calls;
@@ -78,6 +82,7 @@ final class CacheController {
         this.lines = lines;
         this.calls = calls;
         this.dirty = dirty;
+        this.admission = dirty.admission;
         this.capacity = new Capacity(context, lines);
         this.loans = new Loans(context, lines, this::recalled, this::snoop);
         this.requests = new LineRequests(context, dirty, capacity, calls, loans::settled);
@@ -89,7 +94,7 @@ final class CacheController {
     void call(PendingCall call, long deadline) {
         Line line = context.isServing ? lines.get(call.request.key()) : null;
         if (line != null && call.isRead() && line.isReadable()) {
-            capacity.touch(line);
+            capacity.read(line);
             line.counters.hits.increment();
             context.outbox.complete(call.id, line.read(true, context.clusterMillis()));
             return;
@@ -150,7 +155,7 @@ final class CacheController {
             next = call.next;
             if (call.isRead()) {
                 if (line.isReadable()) {
-                    capacity.touch(line);
+                    capacity.read(line);
                     calls.answer(call, line.read(false, context.clusterMillis()));
                 }
             } else if (mayWrite(line)) {
@@ -189,6 +194,9 @@ final class CacheController {
             calls.answer(call, new CacheAnswer.Outdated());
             return;
         }
+        if (admission.delays(call)) {
+            return;
+        }
         WriteRules.Outcome outcome = outcome(line, decided(line, call));
         if (outcome.asked() != null) {
             compute(line, call, outcome.asked());
@@ -198,6 +206,7 @@ final class CacheController {
         boolean wasShown = line.visible == line.value;
         if (outcome.written() != null) {
             dirty.written(line, outcome.written());
+            admission.written(call.request, line);
             changes(line.key);
         }
         capacity.touch(line);
@@ -230,6 +239,7 @@ final class CacheController {
     private void compute(Line line, PendingCall call, WriteRules.Asked asked) {
         call.run = new PendingCall.Run(call.run, line.value, asked.present().isPresent());
         holds.beginComputing(line, call);
+        admission.reserve(call);
         capacity.touch(line);
         context.outbox.add(new CacheEffect.Compute(
                 call.id, call.run.number, asked.function(), asked.present(), context.clusterMillis()));
@@ -276,9 +286,18 @@ final class CacheController {
     private WriteRules.Outcome outcome(Line line, CacheRequest request) {
         long next = context.versions.next(line.key, line.value);
         long nowMillis = context.clusterMillis();
+        if (request instanceof CacheRequest.Evict evict) {
+            return WriteRules.evict(evict, line.value, next, nowMillis - CacheOptions.REMEMBER_MILLIS);
+        }
         WriteRules.Outcome outcome = WriteRules.isFor(request)
-                ? WriteRules.perform(request, line.value, next, nowMillis, CacheOptions.REMEMBER_MILLIS)
+                ? WriteRules.perform(
+                        request, line.value, next, nowMillis, CacheOptions.REMEMBER_MILLIS, context.maxHashLists())
                 : ClaimRules.perform(request, line.value, line.state.outside(), next, nowMillis);
+        long noRoomAt = outcome.written() == null ? 0 : admission.refusal(request, line.value, outcome.written());
+        if (noRoomAt > 0) {
+
+            return new WriteRules.Outcome(new Refusal.StateFull(context.fullAt > 0 ? context.fullAt : noRoomAt), null);
+        }
         return context.fullAt > 0 ? WriteRules.whenFull(request, line.value, outcome, context.fullAt) : outcome;
     }
 
@@ -584,6 +603,7 @@ final class CacheController {
     }
 
     private void end(PendingCall call, Answer answer) {
+        admission.release(call);
         calls.answer(call, answer);
         Line line = lines.get(call.request.key());
         if (line != null && line.isComputing() && line.work().computing == call) {
@@ -598,6 +618,44 @@ final class CacheController {
         Line line = lines.get(key);
         if (line != null && line.isEvictable()) {
             evictor.evict(line);
+        }
+    }
+
+    /** Lets the line of an evicted entry go, which no reader has asked for. */
+    void releaseIfAbsent(Bytes key) {
+        Line line = lines.get(key);
+        if (line != null && line.isEvictable() && line.value.deleted() && !line.state.isDirty()) {
+            evictor.release(line);
+        }
+    }
+
+    /** Keeps further writes above a version, and saves the values up to it. Returns whether all of them are saved. */
+    boolean settle(long version) {
+        context.versions.skip(version);
+        List<Line> unsettled = dirty.writeBackUpTo(version);
+        for (Line line : unsettled) {
+            if (line.value.version() > version) {
+                dirty.secure(line);
+            }
+            requests.settle(line);
+        }
+        return unsettled.isEmpty();
+    }
+
+    /** Whether a read has found a value in this line since the last such question. */
+    boolean takeUsed(Bytes key) {
+        Line line = lines.get(key);
+        boolean isUsed = line != null && line.isUsed;
+        if (isUsed) {
+            line.isUsed = false;
+        }
+        return isUsed;
+    }
+
+    private void writeBackEarly(Line line) {
+        if (line.state == ControllerState.M) {
+            dirty.writeBack(line);
+            requests.settle(line);
         }
     }
 
@@ -619,6 +677,7 @@ final class CacheController {
             call.wasParkedLong = context.now - call.halfTimeNanos > 0;
             enter(evictor.open(call.request.key()), call);
         }
+        admission.finish(this::place, this::writeBackEarly);
     }
 
     /** Declares a region, or changes its limits. */

@@ -87,4 +87,7 @@ public sealed interface CacheEffect {
         /** A clean copy differs from main memory. */
         MEMORY_DIFFERS
     }
+
+    /** Passes a member's answer on to the {@link MemoryTrimmer}. */
+    record SettledAt(NodeId member, CacheMessage.Settled answer) implements CacheEffect {}
 }

@@ -130,6 +130,45 @@ public sealed interface CacheMessage extends Message {
         }
     }
 
+    /**
+     * Prepares a step of eviction: see {@link MemoryTrimmer}. From feature level 3 on.
+     *
+     * @param version asks the member to write only higher versions, and to save its values up to this one; 0 for none
+     * @param candidates the keys that are about to be evicted; at most {@link #MAX_CANDIDATES}
+     */
+    record Settle(long epoch, long round, long version, List<Bytes> candidates) implements CacheMessage {
+        /** The most keys of one step. */
+        public static final int MAX_CANDIDATES = 256;
+
+        /** Takes an immutable copy. */
+        public Settle {
+            candidates = List.copyOf(candidates);
+        }
+
+        @Override
+        public Bytes key() {
+            return Bytes.EMPTY;
+        }
+    }
+
+    /**
+     * Answers a {@link Settle}.
+     *
+     * @param version that of the question if the member has no unsaved value and no backup up to it; otherwise 0
+     * @param used the candidates that were read at the member since it was last asked for them
+     */
+    record Settled(long epoch, long round, long version, List<Bytes> used) implements CacheMessage {
+        /** Takes an immutable copy. */
+        public Settled {
+            used = List.copyOf(used);
+        }
+
+        @Override
+        public Bytes key() {
+            return Bytes.EMPTY;
+        }
+    }
+
     /** Asks for the state of a line. */
     record StateQuery(long epoch, Bytes key, long query) implements CacheMessage {}
 

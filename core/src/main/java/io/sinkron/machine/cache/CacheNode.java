@@ -199,11 +199,27 @@ public final class CacheNode {
             home.auditor.answered(from, m);
         } else if (message instanceof Interest m) {
             changes.announced(from, m);
+        } else if (message instanceof CacheMessage.Settle m) {
+            settle(from, m);
+        } else if (message instanceof CacheMessage.Settled m) {
+            context.outbox.add(new CacheEffect.SettledAt(from, m));
         } else if (message instanceof Changed m) {
             changes.received(from, m);
         } else {
             throw new InvariantViolation("no rule for " + message.getClass().getName());
         }
+    }
+
+    private void settle(NodeId from, CacheMessage.Settle question) {
+        long version = question.version();
+        boolean isSaved = version > 0 && controller.settle(version);
+        boolean isReleased = version > 0 && keeper.settle(version);
+        List<Bytes> used =
+                question.candidates().stream().filter(controller::takeUsed).toList();
+        context.outbox.send(
+                from,
+                new CacheMessage.Settled(
+                        question.epoch(), question.round(), isSaved && isReleased ? version : 0, used));
     }
 
     /**
@@ -433,6 +449,17 @@ public final class CacheNode {
         begin(now);
         controller.evict(key);
         end();
+    }
+
+    /** Lets the line of an evicted entry go. */
+    void releaseIfAbsent(Bytes key, long now) {
+        begin(now);
+        controller.releaseIfAbsent(key);
+        end();
+    }
+
+    boolean isClosing() {
+        return isClosing;
     }
 
     /** Audits a line now. Ignored if this node isn't its home, or if an audit is under way. */

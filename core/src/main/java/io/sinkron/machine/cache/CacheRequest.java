@@ -5,6 +5,7 @@ import io.sinkron.Bytes;
 import io.sinkron.cache.Durability;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.spi.MemoryOp;
+import io.sinkron.spi.MemoryValue;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -48,6 +49,17 @@ public sealed interface CacheRequest {
 
     /** Deletes a key; {@code ifVersion} as in {@link Put}. */
     record Delete(Bytes key, long ifVersion, Durability durability, Optional<Remember> remember) implements Write {}
+
+    /**
+     * Removes an entry to make room, if it still has this version; also one that has expired. Answered with
+     * {@link CacheAnswer.Deleted} when main memory has the key's newest value.
+     */
+    record Evict(Bytes key, long version) implements Write {
+        @Override
+        public Durability durability() {
+            return Durability.WRITE_THROUGH;
+        }
+    }
 
     /**
      * Atomically computes a key's new value from its present one: this node owns the line while the updater runs, so no
@@ -213,7 +225,7 @@ public sealed interface CacheRequest {
          * Begins the key that a client chooses for writes without one. The rest names the client, and the fingerprint
          * the write. A line remembers only each client's last write, so that one client displaces one other key.
          */
-        static final String OF_CLIENT = "@";
+        static final String OF_CLIENT = MemoryValue.OF_CLIENT;
 
         /** Identifies a first attempt, or a repetition whose caller knows nothing of the first. */
         public Remember(String key, long fingerprint) {

@@ -110,7 +110,13 @@ final class Capacity {
     }
 
     void drainTouches() {
-        lines.drainTouches(this::touch);
+        lines.drainTouches(this::read);
+    }
+
+    /** Counts a read of a line. */
+    void read(Line line) {
+        touch(line);
+        line.isUsed |= line.visible != null && !line.visible.deleted();
     }
 
     /** Queues a call that waits for room in a region. */
@@ -199,9 +205,8 @@ final class Capacity {
         line.region.countEvicting(sign, sign * line.countedBytes);
     }
 
-    /** Adds a new line. */
-    void add(Line line) {
-        Region<Line> region = regionOf(line.key);
+    /** Adds a new line to a region. */
+    void add(Line line, Region<Line> region) {
         line.region = region;
         line.counters = region.counters;
         region.count(1, 0);

@@ -44,6 +44,9 @@ final class Context {
     long fullAt;
     /** The cluster's feature level, as far as this node has applied the log. */
     int level = FeatureLevel.V1;
+    /** The longest value. A command has as much room again for the idempotency keys of a value. */
+    int maxValueBytes = Integer.MAX_VALUE;
+
     /** Cluster time minus the monotonic clock, in nanoseconds. */
     long clusterOffsetNanos;
 
@@ -58,6 +61,11 @@ final class Context {
 
     long epoch() {
         return view.epoch();
+    }
+
+    /** Returns how many lists of hashes a value may have: see {@link RecentWrites}. 0 below feature level 3. */
+    int maxHashLists() {
+        return level < FeatureLevel.V3 ? 0 : RecentWrites.maxLists(maxValueBytes);
     }
 
     long clusterMillis() {

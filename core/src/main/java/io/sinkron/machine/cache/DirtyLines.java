@@ -33,6 +33,10 @@ final class DirtyLines {
     private final Context context;
     private final PendingCalls calls;
     private final Changes changes;
+
+    /** Counts the unsaved values for which main memory needs room. */
+    final Admission admission;
+
     private final Set<Line> dirty = new LinkedHashSet<>();
     private int rescuing;
 
@@ -43,6 +47,7 @@ final class DirtyLines {
         this.context = context;
         this.calls = calls;
         this.changes = changes;
+        this.admission = new Admission(context);
     }
 
     int size() {
@@ -267,6 +272,7 @@ final class DirtyLines {
 
     private void forget(Line line, Work work) {
         dirty.remove(line);
+        admission.saved(line);
         if (work.rescueEpoch != 0) {
             work.rescueEpoch = 0;
             rescuing--;
@@ -277,6 +283,26 @@ final class DirtyLines {
         work.backedUp = 0;
         work.hasLostHolder = false;
         work.unannounced = null;
+    }
+
+    /** Writes back the lines that have an unsaved value up to this version, and returns them. */
+    List<Line> writeBackUpTo(long version) {
+        List<Line> unsettled = new ArrayList<>();
+        for (Line line : dirty) {
+            Work work = line.work();
+            boolean isBackupVoid = work.backingUp != null && work.backingUp.version() <= version;
+            if (isBackupVoid) {
+                work.backingUp = null; // its holder doesn't take it any more
+            }
+            if (isBackupVoid
+                    || line.value.version() <= version
+                    || work.writingBack != null && work.writingBack.version() <= version
+                    || work.backedUp > 0 && work.backedUp <= version) {
+                writeBack(line);
+                unsettled.add(line);
+            }
+        }
+        return unsettled;
     }
 
     /** Writes back every dirty line; the lines stay. */

@@ -40,6 +40,10 @@ final class Evictor {
         if (line != null) {
             return line;
         }
+        // A line that only comes to be evicted from main memory doesn't take the place of its cache's copies.
+        if (call.request instanceof CacheRequest.Evict && makeRoom(capacity.unnamed(), 1)) {
+            return add(key, capacity.unnamed());
+        }
         Region<Line> region = capacity.regionOf(key);
         if (!region.parked.isEmpty() || !makeRoom(region, 1)) {
             capacity.park(region, call);
@@ -59,10 +63,12 @@ final class Evictor {
     /** Returns the line of a call that {@link #nextAdmitted} has admitted. */
     Line open(Bytes key) {
         Line line = lines.get(key);
-        if (line == null) {
-            line = new Line(key);
-            capacity.add(line);
-        }
+        return line == null ? add(key, capacity.regionOf(key)) : line;
+    }
+
+    private Line add(Bytes key, Region<Line> region) {
+        Line line = new Line(key);
+        capacity.add(line, region);
         return line;
     }
 
@@ -113,7 +119,8 @@ final class Evictor {
         }
     }
 
-    private void release(Line line) {
+    /** As {@link #evict}, for a line that doesn't leave for want of room. */
+    void release(Line line) {
         if (line.state.isDirty()) {
             line.state = ControllerState.MI_A;
             line.visible = null;

@@ -296,7 +296,9 @@ final class ForwardedCalls {
             return;
         }
         attemptEnded(call, !(answer instanceof Refusal.OutcomeUnknown));
-        if (answer instanceof LoanMessage.TooLarge) {
+        if (answer.equals(RecentWrites.FORGOTTEN)) {
+            end(call, answer);
+        } else if (answer instanceof LoanMessage.TooLarge) {
             call.room = size;
             resume(call);
         } else if (isPassing(answer) && withoutMember(call.request) == null) {

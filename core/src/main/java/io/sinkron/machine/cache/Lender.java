@@ -115,6 +115,7 @@ public final class Lender {
     public Lender(CacheNode cache, int maxValueBytes, int driftPpm) {
         this.cache = cache;
         this.context = cache.context;
+        context.maxValueBytes = maxValueBytes;
         this.loans = cache.controller.loans;
         this.checks = new ClientChecks(context, cache.lines, maxValueBytes);
         this.driftPpm = driftPpm;
@@ -358,8 +359,9 @@ public final class Lender {
             refuse(request, new LoanMessage.TooLarge(size));
             return;
         }
-        long knownAfter =
-                ((Update) call.request).remember().isEmpty() ? Decide.UNRECORDED : WriteRules.knownAfter(found);
+        long knownAfter = ((Update) call.request).remember().isEmpty()
+                ? Decide.UNRECORDED
+                : RecentWrites.knownAfter(found.recent());
         send(
                 request.client.number,
                 new Decide(

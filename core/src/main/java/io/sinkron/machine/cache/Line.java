@@ -34,6 +34,9 @@ final class Line extends Link<Line> {
 
     long grantEpoch;
 
+    /** Whether a read has found a value here since the last {@link CacheMessage.Settle} that named the key. */
+    boolean isUsed;
+
     /** The region whose capacity the line uses. */
     Region<Line> region;
     /** The bytes that are counted for the line. */
@@ -161,7 +164,8 @@ final class Line extends Link<Line> {
                 ? bytes
                 : bytes
                         + value.value().size()
-                        + (long) RECENT_BYTES * value.recent().size();
+                        + (long) RECENT_BYTES * value.recent().size()
+                        + RecentWrites.hashBytes(value.recent());
     }
 
     /** The outstanding work of a line; a settled clean line has none. Machine only. */

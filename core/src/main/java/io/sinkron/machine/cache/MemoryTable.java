@@ -7,13 +7,14 @@ import io.sinkron.common.Command.CommandBody;
 import io.sinkron.common.HeapSize;
 import io.sinkron.common.Ranking;
 import io.sinkron.machine.image.ImageList;
-import io.sinkron.machine.image.ImageList.ImageElement;
 import io.sinkron.machine.image.ImageWalk;
 import io.sinkron.machine.image.ImageWalk.ImageRecord;
 import io.sinkron.machine.image.ImageWalk.ImageSink;
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
 import io.sinkron.spi.MemoryStore;
+import io.sinkron.spi.MemoryUpkeep;
+import io.sinkron.spi.MemoryUsage;
 import io.sinkron.spi.MemoryValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -39,6 +41,8 @@ import java.util.TreeSet;
  * <p>Two numbers represent all forgotten keys. The <em>fence</em> is the newest epoch in which any key was read;
  * operations of older epochs are refused. The <em>floor</em> is the highest version of any forgotten key. An absent key
  * has this version, so its next write gets a higher version than the key ever had.
+ *
+ * <p>A {@link Horizon} lets dead keys go before their minute is over.
  */
 public final class MemoryTable {
     /**
@@ -59,18 +63,15 @@ public final class MemoryTable {
     /** The most keys that are checked for expiry in one step; more than a command can write. */
     static final int MAX_FORGOTTEN = 1_000;
 
-    /** The heap of a key's map entry and its cell. */
-    private static final int OVERHEAD_BYTES = HeapSize.ENTRY + HeapSize.OBJECT;
-
-    /** The heap of an entry in the set of end times. */
-    private static final int END_BYTES = HeapSize.ENTRY + HeapSize.OBJECT;
+    /** The most dead keys that one horizon removes. */
+    private static final int MAX_DEAD = 4_096;
 
     private final ImageWalk image = new ImageWalk();
 
     /** In any order. */
-    private final ImageList<Cell> forImages = new ImageList<>(image, cell -> image.write(cell.entry()));
+    private final ImageList<StoredKey> forImages = new ImageList<>(image, cell -> image.write(entryOf(cell)));
 
-    private final NavigableMap<Bytes, Cell> cells = new TreeMap<>();
+    private final NavigableMap<Bytes, StoredKey> cells = new TreeMap<>();
 
     /** The end times of keys and idempotency keys, the earliest first. */
     private final NavigableSet<End> ends =
@@ -83,26 +84,13 @@ public final class MemoryTable {
     private long floor;
     private long bytes;
     private long nowMillis;
+    private final MemoryIndex index = new MemoryIndex();
+    private Horizon horizon = Horizon.NONE;
+
+    /** Counts the changes of keys; no part of the replicated state. */
+    private long changes;
 
     private record End(long atMillis, Bytes key) {}
-
-    private static final class Cell extends ImageElement<Cell> {
-        private final Bytes key;
-        private MemoryValue value = MemoryValue.ABSENT;
-        private long endMillis;
-
-        Cell(Bytes key) {
-            this.key = key;
-        }
-
-        private Entry entry() {
-            return new Entry(key, value, endMillis);
-        }
-
-        private long bytes() {
-            return OVERHEAD_BYTES + HeapSize.of(key) + value.heapBytes() + (endMillis == 0 ? 0 : END_BYTES);
-        }
-    }
 
     /** Creates an empty table. */
     public MemoryTable() {}
@@ -114,7 +102,12 @@ public final class MemoryTable {
      * @param floor the highest version of a forgotten key
      * @param entries the entries in order of their keys
      */
-    public record Snapshot(long fence, long floor, List<Entry> entries) {
+    public record Snapshot(long fence, long floor, List<Entry> entries, Horizon horizon) {
+        /** Creates the content of a table without a horizon. */
+        public Snapshot(long fence, long floor, List<Entry> entries) {
+            this(fence, floor, entries, Horizon.NONE);
+        }
+
         /** Takes an immutable copy. */
         public Snapshot {
             entries = List.copyOf(entries);
@@ -131,6 +124,21 @@ public final class MemoryTable {
      * @param floor the highest version of a forgotten key
      */
     public record Head(long fence, long floor) implements Record {}
+
+    /**
+     * The version up to which dead keys are forgotten at once: see {@link MemoryUpkeep}. From feature level 3 on.
+     *
+     * @param epoch the view whose members have confirmed it. Only messages of that view can still have older values
+     * @param markVersion the highest version of a {@linkplain MemoryValue#isMarked marked} key that was forgotten so
+     * @param markMillis when the last such key was forgotten; 0 if none was
+     */
+    public record Horizon(long epoch, long version, long markVersion, long markMillis) implements Record {
+        /** No key was forgotten early. */
+        public static final Horizon NONE = new Horizon(0, 0, 0, 0);
+    }
+
+    /** Forgets dead keys up to a version, some at a time: see {@link MemoryUpkeep}. From feature level 3 on. */
+    public record ForgetDead(long epoch, long horizon) implements CommandBody {}
 
     /**
      * One key.
@@ -153,7 +161,12 @@ public final class MemoryTable {
             return new MemoryAnswer.Stored(floor);
         }
         if (op instanceof MemoryOp.PutIfNewer put) {
-            Cell cell = cells.computeIfAbsent(op.key(), this::newCell);
+            // planted: memory-04
+            if (isLate(put)) {
+
+                return new MemoryAnswer.Stored(floor);
+            }
+            StoredKey cell = cells.computeIfAbsent(op.key(), this::newCell);
             if (put.value().version() > cell.value.version()) {
                 replace(op.key(), cell, put.value(), endOf(put.value()));
             }
@@ -161,6 +174,65 @@ public final class MemoryTable {
         }
         fence = op.epoch();
         return new MemoryAnswer.Fetched(value(op.key()));
+    }
+
+    private boolean isLate(MemoryOp.PutIfNewer put) {
+        return put.epoch() <= horizon.epoch()
+                && put.value().version() <= horizon.version()
+                && !cells.containsKey(put.key());
+    }
+
+    /** Raises the horizon and forgets dead keys up to it, at the time of the last {@link #at}. */
+    public void apply(ForgetDead command) {
+        if (command.epoch() < fence) {
+            return;
+        }
+        long version = Math.max(command.horizon(), command.epoch() == horizon.epoch() ? horizon.version() : 0);
+        long markVersion = horizon.markVersion();
+        long markMillis = horizon.markMillis();
+        fence = command.epoch();
+        floor = Math.max(floor, version);
+        StoredKey dead = index.firstDead();
+        for (int i = 0; i < MAX_DEAD && dead != null && dead.value.version() <= version; i++) {
+            if (dead.value.isMarked()) {
+                markVersion = Math.max(markVersion, dead.value.version());
+                markMillis = nowMillis;
+            }
+            cells.remove(dead.key);
+            forgotten(dead.key, dead);
+            dead = index.firstDead();
+        }
+        horizon = new Horizon(fence, version, markVersion, markMillis);
+    }
+
+    /**
+     * Does the part of an upkeep that changes no replicated state, which is all but the horizon.
+     *
+     * @param usedBytes all that the store with this table contains
+     * @param maxBytes the size at which that store refuses data
+     */
+    public MemoryUsage survey(MemoryUpkeep step, long usedBytes, long maxBytes) {
+        step.spared().stream().map(cells::get).filter(Objects::nonNull).forEach(index::spare);
+        return new MemoryUsage(
+                index.caches(),
+                index.dead(),
+                index.oldest(step.cache(), step.onlyLoaded(), step.limit()),
+                usedBytes,
+                maxBytes);
+    }
+
+    /** Returns the bytes of the loaded values that may be evicted. */
+    public long loadedBytes() {
+        return index.loadedBytes();
+    }
+
+    /** Returns a number that changes with every key of this object. */
+    public long changes() {
+        return changes;
+    }
+
+    private static Entry entryOf(StoredKey cell) {
+        return new Entry(cell.key, cell.value, cell.endMillis);
     }
 
     /**
@@ -171,7 +243,7 @@ public final class MemoryTable {
      *     the tombstone goes as well
      */
     public void freeIfDestroyed(MemoryOp op, boolean isAlone) {
-        Cell cell =
+        StoredKey cell =
                 op instanceof MemoryOp.PutIfNewer && CacheKeys.isGenerationKey(op.key()) ? cells.get(op.key()) : null;
         if (cell == null || !cell.value.deleted() || cell.value.version() < 1) {
             return;
@@ -215,8 +287,13 @@ public final class MemoryTable {
 
     /** Returns a key's value; {@link MemoryValue#absent} if there is none. */
     public MemoryValue value(Bytes key) {
-        Cell cell = cells.get(key);
-        return cell == null ? MemoryValue.absent(floor) : cell.value;
+        StoredKey cell = cells.get(key);
+        if (cell != null) {
+            return cell.value;
+        }
+        return horizon.markVersion() > 0 && nowMillis - horizon.markMillis() < LATE_MILLIS
+                ? MemoryValue.absent(floor, horizon.markVersion(), horizon.markMillis())
+                : MemoryValue.absent(floor);
     }
 
     /**
@@ -226,8 +303,8 @@ public final class MemoryTable {
         fence = Math.max(fence, epoch);
     }
 
-    private Cell newCell(Bytes key) {
-        Cell cell = new Cell(key);
+    private StoredKey newCell(Bytes key) {
+        StoredKey cell = new StoredKey(key);
         forImages.add(cell);
         count(key, cell.bytes());
         return cell;
@@ -241,14 +318,17 @@ public final class MemoryTable {
         }
     }
 
-    private void replace(Bytes key, Cell cell, MemoryValue value, long endMillis) {
+    private void replace(Bytes key, StoredKey cell, MemoryValue value, long endMillis) {
         forImages.changes(cell);
         long before = cell.bytes();
         if (cell.endMillis != 0) {
             ends.remove(new End(cell.endMillis, key));
         }
+        index.remove(cell, value.isEvicted());
         cell.value = value;
         cell.endMillis = endMillis;
+        index.add(cell);
+        changes++;
         count(key, cell.bytes() - before);
         if (endMillis != 0) {
             ends.add(new End(endMillis, key));
@@ -290,7 +370,7 @@ public final class MemoryTable {
         at(clusterMillis);
         for (int i = 0; i < MAX_FORGOTTEN && !ends.isEmpty() && clusterMillis >= nextEndMillis(); i++) {
             Bytes key = ends.first().key();
-            Cell cell = cells.get(key);
+            StoredKey cell = cells.get(key);
             MemoryValue value = cell.value;
             if (isEndless(value)) {
                 replace(key, cell, new MemoryValue(value.version(), false, value.value(), 0, List.of()), 0);
@@ -304,7 +384,7 @@ public final class MemoryTable {
     /** Forgets some keys with any value, because main memory has moved elsewhere. */
     public void forgetUnused() {
         for (int i = 0; i < MAX_FORGOTTEN && !cells.isEmpty(); i++) {
-            Map.Entry<Bytes, Cell> first = cells.pollFirstEntry();
+            Map.Entry<Bytes, StoredKey> first = cells.pollFirstEntry();
             forgotten(first.getKey(), first.getValue());
         }
     }
@@ -319,21 +399,23 @@ public final class MemoryTable {
         return ends.size();
     }
 
-    private void forgotten(Bytes key, Cell cell) {
+    private void forgotten(Bytes key, StoredKey cell) {
         if (cell.endMillis != 0) {
             ends.remove(new End(cell.endMillis, key));
         }
         forImages.remove(cell);
+        index.remove(cell, false);
+        changes++;
         count(key, -cell.bytes());
         // planted: memory-02
         floor = Math.max(floor, cell.value.version());
     }
 
     private MemoryAnswer sweep(MemoryOp.Sweep sweep) {
-        Iterator<Map.Entry<Bytes, Cell>> keys =
+        Iterator<Map.Entry<Bytes, StoredKey>> keys =
                 cells.tailMap(sweep.from(), true).entrySet().iterator();
         for (int removed = 0; removed < sweep.limit(); removed++) {
-            Map.Entry<Bytes, Cell> next = keys.hasNext() ? keys.next() : null;
+            Map.Entry<Bytes, StoredKey> next = keys.hasNext() ? keys.next() : null;
             if (next == null || next.getKey().compareTo(sweep.to()) >= 0) {
                 return new MemoryAnswer.Swept(removed, "");
             }
@@ -361,14 +443,15 @@ public final class MemoryTable {
     /** Returns the whole table. */
     public Snapshot snapshot() {
         List<Entry> entries = new ArrayList<>(cells.size());
-        cells.values().forEach(cell -> entries.add(cell.entry()));
-        return new Snapshot(fence, floor, entries);
+        cells.values().forEach(cell -> entries.add(entryOf(cell)));
+        return new Snapshot(fence, floor, entries, horizon);
     }
 
     /** Restores the table of a snapshot. */
     public static MemoryTable restore(Snapshot snapshot) {
         MemoryTable table = new MemoryTable();
         table.load(new Head(snapshot.fence(), snapshot.floor()));
+        table.load(snapshot.horizon());
         snapshot.entries().forEach(table::load);
         return table;
     }
@@ -380,6 +463,9 @@ public final class MemoryTable {
     public void beginImage(ImageSink sink) {
         image.begin(sink);
         image.write(new Head(fence, floor));
+        if (!horizon.equals(Horizon.NONE)) {
+            image.write(horizon);
+        }
         image.add(forImages);
     }
 
@@ -393,8 +479,10 @@ public final class MemoryTable {
         if (record instanceof Head head) {
             fence = head.fence();
             floor = head.floor();
+        } else if (record instanceof Horizon known) {
+            horizon = known;
         } else if (record instanceof Entry entry) {
-            Cell cell = newCell(entry.key());
+            StoredKey cell = newCell(entry.key());
             replace(entry.key(), cell, entry.value(), entry.endMillis());
             cells.put(entry.key(), cell);
         } else {

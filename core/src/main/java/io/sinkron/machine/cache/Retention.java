@@ -1,5 +1,6 @@
 package io.sinkron.machine.cache;
 
+import io.sinkron.Bytes;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
@@ -31,6 +32,13 @@ public record Retention(OptionalLong maxStoredBytes, Optional<Boolean> keepLoade
         return new Retention(
                 found.group(1) == null ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(found.group(1))),
                 Optional.ofNullable(found.group(2)).map(Boolean::valueOf));
+    }
+
+    /** Returns the options in an encoded descriptor; none if this release can't read it. */
+    public static Retention of(Bytes descriptor) {
+        return CacheDescriptor.generationOf(descriptor) == 0
+                ? DEFAULT
+                : of(CacheDescriptor.decode(descriptor).format());
     }
 
     /** Returns a descriptor's format without the options. */

@@ -55,6 +55,11 @@ public final class Versions {
         viewFloor = Math.max(epoch * PER_EPOCH, logFloor);
     }
 
+    /** Keeps all further writes of this view above a version. */
+    void skip(long version) {
+        viewFloor = Math.max(viewFloor, version + 1);
+    }
+
     /** Returns the version of a line's next write. */
     long next(Bytes key, MemoryValue current) {
         if (!CacheKeys.isGenerationKey(key)) {

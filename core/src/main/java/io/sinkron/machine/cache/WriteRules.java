@@ -12,7 +12,6 @@ import io.sinkron.machine.cache.CacheRequest.Update;
 import io.sinkron.machine.cache.CacheRequest.Updater;
 import io.sinkron.spi.MemoryValue;
 import io.sinkron.spi.MemoryValue.RecentWrite;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -21,11 +20,7 @@ import java.util.Optional;
  * the owner.
  */
 final class WriteRules {
-    /**
-     * Comes before the idempotency key of a write that was taken back, so that no release takes it for done. Such a
-     * record has the hash of the written value as its fingerprint, and whether that was overwritten as its flag.
-     */
-    private static final String TAKEN_BACK = "!";
+    private static final String TAKEN_BACK = RecentWrites.TAKEN_BACK;
 
     private WriteRules() {}
 
@@ -67,19 +62,41 @@ final class WriteRules {
                 : ifVersion == CacheRequest.ANY_VERSION || ifVersion == version;
     }
 
-    /** Returns the version after which no remembered write of this value was displaced. */
-    static long knownAfter(MemoryValue value) {
-        return value.recent().size() < MemoryValue.MAX_RECENT
-                ? 0
-                : value.recent().get(0).version();
+    /** Performs an eviction. The tombstone keeps the idempotency keys that are younger than this cluster time. */
+    static Outcome evict(CacheRequest.Evict evict, MemoryValue current, long next, long afterMillis) {
+        boolean isSame = current.version() == evict.version() && !current.deleted();
+        return new Outcome(
+                new CacheAnswer.Deleted(evict.key(), isSame),
+                isSame
+                        ? new MemoryValue(
+                                next, true, MemoryValue.EVICTED, 0, RecentWrites.after(current.recent(), afterMillis))
+                        : null);
     }
 
-    /** Performs a put, delete or update on the newest value, as this version, at this cluster time. */
-    static Outcome perform(CacheRequest request, MemoryValue current, long next, long nowMillis, long rememberMillis) {
-        Writing writing = new Writing(request, current, next, nowMillis, rememberMillis);
+    /**
+     * Performs a put, delete or update on the newest value, as this version, at this cluster time.
+     *
+     * @param maxHashLists as in {@link RecentWrites#with}
+     */
+    static Outcome perform(
+            CacheRequest request,
+            MemoryValue current,
+            long next,
+            long nowMillis,
+            long rememberMillis,
+            int maxHashLists) {
+        Writing writing = new Writing(request, current, next, nowMillis, rememberMillis, maxHashLists);
+        Outcome outcome = perform(request, writing);
+        return writing.hasTooManyKeys ? new Outcome(RecentWrites.tooMany(maxHashLists), null) : outcome;
+    }
+
+    private static Outcome perform(CacheRequest request, Writing writing) {
         RecentWrite first = writing.first("");
         if (first != null && !writing.followsOwn(first)) {
             return new Outcome(repeated(writing, first), null);
+        }
+        if (writing.isDisplaced()) {
+            return new Outcome(RecentWrites.FORGOTTEN, null);
         }
         RecentWrite undone = request instanceof Update ? writing.first(TAKEN_BACK) : null;
         if (undone != null && !writing.remember.orElseThrow().isRedone()) {
@@ -135,7 +152,9 @@ final class WriteRules {
     private static Outcome takeBack(Writing writing, Updater.Change.TakeBack back) {
         MemoryValue current = writing.current;
         List<RecentWrite> recent = writing.recent.stream()
-                .map(write -> write.version() == back.version() && !write.key().startsWith(TAKEN_BACK)
+                .map(write -> write.version() == back.version()
+                                && !write.key().startsWith(TAKEN_BACK)
+                                && !RecentWrites.isTrace(write)
                         ? new RecentWrite(
                                 TAKEN_BACK + write.key(),
                                 back.hash(),
@@ -249,15 +268,24 @@ final class WriteRules {
         private final long next;
         private final Optional<Remember> remember;
         private final List<RecentWrite> recent;
+        private final int maxHashLists;
+        private boolean hasTooManyKeys;
 
-        Writing(CacheRequest request, MemoryValue current, long next, long nowMillis, long rememberMillis) {
+        Writing(
+                CacheRequest request,
+                MemoryValue current,
+                long next,
+                long nowMillis,
+                long rememberMillis,
+                int maxHashLists) {
+            this.maxHashLists = maxHashLists;
             this.request = request;
             this.current = current;
             this.nowMillis = nowMillis;
             this.isPresent = WriteRules.isPresent(current, nowMillis);
             this.next = next;
             this.remember = rememberOf(request);
-            this.recent = remembered(current.recent(), nowMillis - rememberMillis);
+            this.recent = RecentWrites.after(current.recent(), nowMillis - rememberMillis);
         }
 
         private static Optional<Remember> rememberOf(CacheRequest request) {
@@ -265,15 +293,6 @@ final class WriteRules {
                 return put.remember();
             }
             return request instanceof Delete delete ? delete.remember() : ((Update) request).remember();
-        }
-
-        private static List<RecentWrite> remembered(List<RecentWrite> recent, long afterMillis) {
-            if (recent.isEmpty() || recent.get(0).atMillis() > afterMillis) {
-                return recent;
-            }
-            return recent.stream()
-                    .filter(write -> write.atMillis() > afterMillis)
-                    .toList();
         }
 
         /** Returns the earlier write with the same idempotency key after this prefix, null if there is none. */
@@ -284,6 +303,11 @@ final class WriteRules {
                 }
             }
             return null;
+        }
+
+        boolean isDisplaced() {
+            return remember.isPresent()
+                    && RecentWrites.isDisplaced(recent, remember.get().key());
         }
 
         /** Whether a write with the same key was another one of the same client. */
@@ -326,14 +350,11 @@ final class WriteRules {
             if (remember.isEmpty()) {
                 return recent;
             }
-            List<RecentWrite> longer = new ArrayList<>(recent);
-            longer.remove(first(TAKEN_BACK));
-            longer.remove(first(""));
-            if (longer.size() == MemoryValue.MAX_RECENT) {
-                longer.remove(0);
-            }
-            longer.add(new RecentWrite(remember.get().key(), remember.get().fingerprint(), next, deleted, nowMillis));
-            return longer;
+            RecentWrite write =
+                    new RecentWrite(remember.get().key(), remember.get().fingerprint(), next, deleted, nowMillis);
+            List<RecentWrite> longer = RecentWrites.with(recent, write, maxHashLists);
+            hasTooManyKeys = longer == null;
+            return hasTooManyKeys ? recent : longer;
         }
     }
 }

@@ -717,7 +717,7 @@ public final class Node implements Machine {
                 group.memberState(),
                 state().settings(),
                 state().level(),
-                gauge.observe(state()),
+                gauge.observe(state(), services.cacheUses()),
                 heard,
                 Set.copyOf(raft.disagreeing()),
                 services.servesUntil(now),

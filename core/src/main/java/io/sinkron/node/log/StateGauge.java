@@ -2,6 +2,7 @@ package io.sinkron.node.log;
 
 import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
+import io.sinkron.cluster.CacheUse;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus.StateUse;
 import io.sinkron.cluster.StateContents;
@@ -125,7 +126,7 @@ public final class StateGauge {
     }
 
     /** Returns how full the state is. Warns if it is nearly full, and if ids are forgotten early. */
-    public StateUse observe(ReplicatedState state) {
+    public StateUse observe(ReplicatedState state, List<CacheUse> caches) {
         if (state.appliedIndex() != contentsIndex || state.bytes() != contentsBytes) {
             contentsIndex = state.appliedIndex();
             contentsBytes = state.bytes();
@@ -138,7 +139,8 @@ public final class StateGauge {
                 state.locks().sessionCount(),
                 state.locks().lockCount(),
                 state.locks().waitCount(),
-                contents);
+                contents,
+                caches);
         int percent = use.percent();
         if (use.isFull() && !isWarnedOfFull || percent >= WARN_PERCENT && !isWarned) {
             outputs.publish(new NodeEvent.StateFilling(use));

@@ -30,6 +30,8 @@ import io.sinkron.machine.raft.ConfigurationFormat;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
+import io.sinkron.spi.MemoryUpkeep;
+import io.sinkron.spi.MemoryUsage;
 import io.sinkron.spi.QueueAnswer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -204,7 +206,17 @@ public final class ReplicatedState {
 
     /** Returns the budget if there is no room for more messages and cache values; 0 while there is room. */
     public long fullAt() {
-        return bytes() >= budget.dataBytes() ? budget.bytes() : 0;
+        return firmBytes() >= budget.dataBytes() ? budget.bytes() : 0;
+    }
+
+    /** Returns the bytes without the loaded values that eviction will take from a state that is nearly full. */
+    private long firmBytes() {
+        return bytes() - (level < FeatureLevel.V3 ? 0 : Math.min(memory.loadedBytes(), budget.overdraftBytes()));
+    }
+
+    /** Does an upkeep of the cache's memory but for its horizon. Changes nothing that is replicated. */
+    public MemoryUsage survey(MemoryUpkeep step) {
+        return memory.survey(step, bytes(), budget.dataBytes());
     }
 
     /** Returns the settings that apply to the next command. */
@@ -382,6 +394,13 @@ public final class ReplicatedState {
         } else if (body instanceof MemoryCommand memoryCommand) {
             Answer answer = applyMemory(memoryCommand);
             recorder.answer(id, answer, remembered(body, answer));
+        } else if (body instanceof MemoryTable.ForgetDead forget) {
+            // A move copies the tombstones, page by page.
+            if (level >= FeatureLevel.V3 && !isMoving(Setting.EXTERNAL_MEMORY)) {
+                memory.at(stampMillis);
+                memory.apply(forget);
+            }
+            recorder.answer(id, new LockAnswer.Done());
         } else if (body instanceof ClusterCommand cluster) {
             boolean isPlace = cluster instanceof ClusterCommand.ChangeSetting change
                     && change.setting().isPlace()
@@ -426,7 +445,7 @@ public final class ReplicatedState {
         boolean hadSession = opener.isPresent();
         // Dead letters gain headers, so a backlog may outgrow its part. Its consumers still need their sessions.
         boolean hasReserve = level >= FeatureLevel.V2 && locks.bytes() < budget.reserveBytes();
-        locks.fullAt(bytes() >= budget.heapBytes() && !hasReserve ? budget.heapBytes() : 0);
+        locks.fullAt(firmBytes() >= budget.heapBytes() && !hasReserve ? budget.heapBytes() : 0);
         locks.dataFullAt(fullAt());
         locks.featureLevel(level);
         locks.apply(id, command, tokenBase + entry.index(), entry.term(), stampMillis, recorder);

@@ -37,6 +37,8 @@ public final class StateBudget {
     /** Deduplication ids and idempotency keys may take one part in this many of the budget. */
     private static final int ID_PART = 3;
 
+    private static final int OVERDRAFT_PART = 4;
+
     /**
      * The room that one member has.
      *
@@ -115,13 +117,21 @@ public final class StateBudget {
         return heapBytes;
     }
 
+    /**
+     * Returns by how much messages and data may exceed their limit while loaded values are being evicted for them. A
+     * heap has that room for a moment; a disk that sets the budget may not.
+     */
+    long overdraftBytes() {
+        return diskBytes < heapBytes ? 0 : heapBytes / OVERDRAFT_PART;
+    }
+
     /** Returns the bytes that are reserved for sessions and locks. */
     long reserveBytes() {
         return heapBytes / RESERVE_PART;
     }
 
     /** Returns the size from which on messages, queues and cache values are refused. */
-    long dataBytes() {
+    public long dataBytes() {
         return heapBytes == UNBOUNDED ? diskBytes : Math.min(diskBytes, heapBytes - reserveBytes());
     }
 }

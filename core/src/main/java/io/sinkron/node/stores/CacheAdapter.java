@@ -3,6 +3,7 @@ package io.sinkron.node.stores;
 import io.sinkron.Answer;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
+import io.sinkron.cluster.CacheUse;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.Setting;
@@ -12,6 +13,7 @@ import io.sinkron.machine.cache.CacheNode;
 import io.sinkron.machine.cache.CacheRequest.ListKeys;
 import io.sinkron.machine.cache.Lender;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
+import io.sinkron.machine.cache.MemoryTrimmer;
 import io.sinkron.node.Call;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.node.Outputs;
@@ -20,9 +22,12 @@ import io.sinkron.node.StoreRequest;
 import io.sinkron.node.state.ReplicatedState;
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
+import io.sinkron.spi.MemoryUpkeep;
+import io.sinkron.spi.MemoryUsage;
 import io.sinkron.spi.Message;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.NullMarked;
 
@@ -34,8 +39,12 @@ final class CacheAdapter implements Service {
     /** The call number for requests whose answer is not needed. */
     private static final long NO_CALL = 0;
 
+    /** Main memory is surveyed when the state beside it has changed by one part in this many of the budget. */
+    private static final int SURVEYED_PART = 128;
+
     private final CacheNode cache;
     private final Lender lender;
+    private final MemoryTrimmer trimmer;
     private final Stores stores;
     private final LongConsumer installed;
     private final Outputs outputs;
@@ -47,10 +56,17 @@ final class CacheAdapter implements Service {
     /** Why the last operation on the external memory failed; empty if it did not. */
     private String memoryFailure = "";
 
+    /** The changes of the replicated main memory, and the size and budget of the state, that the trimmer knows of. */
+    private long memoryChanges;
+
+    private long stateBytes;
+    private long budgetBytes;
+
     /** @param installed takes the epoch of each view that the cache has installed */
     CacheAdapter(CacheNode cache, Lender lender, Stores stores, LongConsumer installed, Outputs outputs) {
         this.cache = cache;
         this.lender = lender;
+        this.trimmer = new MemoryTrimmer(cache);
         this.stores = stores;
         this.installed = installed;
         this.outputs = outputs;
@@ -114,6 +130,15 @@ final class CacheAdapter implements Service {
     @Override
     public void applied(ReplicatedState state) {
         cache.fullAt(stores.isExternal(PLACE) ? 0 : state.fullAt());
+        boolean hasChanged = state.memory().changes() != memoryChanges
+                || state.budget().bytes() != budgetBytes
+                || Math.abs(state.bytes() - stateBytes) > budgetBytes / SURVEYED_PART;
+        if (hasChanged && !stores.isExternal(PLACE)) {
+            memoryChanges = state.memory().changes();
+            stateBytes = state.bytes();
+            budgetBytes = state.budget().bytes();
+            trimmer.memoryChanged();
+        }
         cache.applied(state.level(), state.stampMillis());
     }
 
@@ -124,34 +149,49 @@ final class CacheAdapter implements Service {
 
     @Override
     public long deadline() {
-        return cache.deadline();
+        return trimmer.deadline(cache.deadline());
     }
 
     @Override
     public boolean perform(long now) {
+        boolean isOutside = stores.isExternal(PLACE);
+        Optional<MemoryUpkeep> survey = trimmer.next(now);
+        survey.ifPresent(step ->
+                stores.ask(new StoreRequest.Upkeep(step), (answer, at) -> surveyed(answer, isOutside, at), now));
         List<CacheEffect> effects = lender.effects(now);
         for (CacheEffect effect : effects) {
-            perform(effect);
+            perform(effect, now);
         }
-        boolean isOutside = stores.isExternal(PLACE);
         for (MemoryBatches.Batch batch : batches.take()) {
             long[] numbers = batch.numbers();
             stores.ask(batch.request(), (answer, at) -> answered(numbers, isOutside, answer, at), now);
         }
-        return !effects.isEmpty();
+        return !effects.isEmpty() || survey.isPresent();
     }
 
-    private void perform(CacheEffect effect) {
+    private void surveyed(Answer answer, boolean isOutside, long now) {
+        long dataBytes = stores.state().budget().dataBytes();
+        trimmer.surveyed(answer instanceof MemoryUsage usage ? usage : null, dataBytes, isOutside, now);
+    }
+
+    /** Returns the sizes of the caches in main memory. */
+    List<CacheUse> uses() {
+        return trimmer.caches();
+    }
+
+    private void perform(CacheEffect effect, long now) {
         if (effect instanceof CacheEffect.Send send) {
             outputs.send(send.to(), send.message());
         } else if (effect instanceof CacheEffect.Complete done) {
-            if (done.call() != NO_CALL) {
+            if (done.call() != NO_CALL && !trimmer.completed(done.call(), done.answer(), now)) {
                 outputs.complete(done.call(), withMemoryFailure(done.answer()));
             }
         } else if (effect instanceof CacheEffect.ToClient send) {
             outputs.add(new NodeEffect.Tell(send.client(), send.message()));
         } else if (effect instanceof CacheEffect.Memory operation) {
             gather(operation);
+        } else if (effect instanceof CacheEffect.SettledAt settled) {
+            trimmer.settled(settled.member(), settled.answer());
         } else if (effect instanceof CacheEffect.Installed view) {
             installed.accept(view.epoch());
         } else if (effect instanceof CacheEffect.AuditFinding finding) {

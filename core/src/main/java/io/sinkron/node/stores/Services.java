@@ -1,6 +1,7 @@
 package io.sinkron.node.stores;
 
 import io.sinkron.NodeId;
+import io.sinkron.cluster.CacheUse;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.Setting;
@@ -26,6 +27,7 @@ import io.sinkron.node.log.Reads;
 import io.sinkron.node.state.ReplicatedState;
 import io.sinkron.spi.Message;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
@@ -99,6 +101,11 @@ public final class Services {
     /** Returns the cache's side of the clients. */
     public Lender lender() {
         return lender;
+    }
+
+    /** Returns the sizes of the caches in main memory, as of its last survey. */
+    public List<CacheUse> cacheUses() {
+        return caches.uses();
     }
 
     /** Whether a client may still read a copy from this node. */

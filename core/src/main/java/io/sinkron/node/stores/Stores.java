@@ -7,6 +7,7 @@ import io.sinkron.cluster.View;
 import io.sinkron.common.Command.CommandBody;
 import io.sinkron.common.InvariantViolation;
 import io.sinkron.machine.cache.CacheAnswer.Listed;
+import io.sinkron.machine.cache.MemoryTable.ForgetDead;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.cluster.ClusterCommand;
 import io.sinkron.machine.queue.AnswerBodies;
@@ -31,6 +32,7 @@ import io.sinkron.node.state.ReplicatedState.StoreMove;
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
 import io.sinkron.spi.MemoryStore;
+import io.sinkron.spi.MemoryUpkeep;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -213,8 +215,21 @@ public final class Stores {
                     .ifPresent(refusal -> asker.answered(refusal, now));
         } else if (request instanceof StoreRequest.MemoryKeys of) {
             asker.answered(new Listed(namedKeys(of)), now);
+        } else if (request instanceof StoreRequest.Upkeep of) {
+            upkeep(of.step(), asker, now);
         } else {
             throw new InvariantViolation("no rule for " + request);
+        }
+    }
+
+    /** Only a horizon needs the log. The survey is of this node's own state, which may be behind. */
+    private void upkeep(MemoryUpkeep step, Asker asker, long now) {
+        Asker survey = (answer, at) -> asker.answered(state().survey(step), at);
+        if (step.horizon() == 0) {
+            asker.answered(state().survey(step), now);
+        } else {
+            proposer.submit(new ForgetDead(step.epoch(), step.horizon()), new Purpose.StoreCall(survey), 0, now)
+                    .ifPresent(refusal -> asker.answered(refusal, now));
         }
     }
 

@@ -21,7 +21,7 @@ import java.util.Objects;
  * is {@link #ENDLESS_MILLIS} after its load. So every release reads it, and its age is known. Thread-safe.
  */
 final class EntryFormat<K, V> {
-    private static final int LOADED = 1;
+    private static final int LOADED = CacheKeys.LOADED;
     private static final int IDLE = 2;
 
     /** About 35,000 years. */

@@ -12,6 +12,7 @@ import io.sinkron.machine.cache.World.Question;
 import io.sinkron.machine.cache.World.Reply;
 import io.sinkron.machine.cache.World.Turn;
 import io.sinkron.machine.cache.World.Visitor;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -54,8 +55,46 @@ final class Actions {
         if (has(World.FORGETS) && world.stored(from, 0).deleted() && isLongDead(packets)) {
             show(spending(World.FORGETS).forget(), () -> "memory forgets expired and deleted keys");
         }
+        horizon(from.length == packets);
         if (!membership() && from.length == packets && !isQuiet(from)) {
             timeouts();
+        }
+    }
+
+    /**
+     * The steps of a {@link MemoryTrimmer} in the first view, each at any time: it proposes the version of a tombstone,
+     * asks each node, and gives main memory the horizon when all have confirmed it.
+     */
+    private void horizon(boolean isSilent) {
+        long first = 1L << 32;
+        if (has(World.HORIZONS)
+                && world.stored(state, 0).isDead()
+                && world.stored(state, 0).version() >> 32 == 1) {
+            Turn turn = spending(World.HORIZONS);
+            turn.fixed[World.PROPOSED] = (int) (world.stored(state, 0).version() - first) + 1;
+            show(turn, () -> "a horizon is proposed");
+        }
+        if (state[World.PROPOSED] == 0) {
+            return;
+        }
+        long version = first + state[World.PROPOSED] - 1;
+        for (int node = 0; node < world.size; node++) {
+            boolean isDue =
+                    (state[World.SETTLED] >> node & 1) == 0 && (isSilent || (state[World.ASKED] >> node & 1) == 0);
+            if (isDue
+                    && !world.isCrashed(state, node)
+                    && world.facts(state, node).epoch() == 1) {
+                NodeId asked = world.id(node);
+                Turn turn = world.turn(state);
+                turn.fixed[World.ASKED] |= 1 << node;
+                turn.apply(node, new Replica.Deliver(asked, new CacheMessage.Settle(1, 1, version, List.of())));
+                show(turn, () -> asked + " is asked to confirm the horizon");
+            }
+        }
+        if (state[World.SETTLED] == (1 << world.size) - 1) {
+            Turn turn = world.turn(state).forgetUpTo(version);
+            turn.fixed[World.PROPOSED] = 0;
+            show(turn, () -> "memory takes the horizon");
         }
     }
 

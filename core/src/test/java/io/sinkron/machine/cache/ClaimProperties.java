@@ -81,7 +81,7 @@ class ClaimProperties {
             int claim = claims.size() - 1 - step.which();
             CacheRequest request = request(step.kind(), i, claim < 0 ? 77 : claims.get(claim));
             WriteRules.Outcome outcome = WriteRules.isFor(request)
-                    ? WriteRules.perform(request, line, line.version() + 1, now, 0)
+                    ? WriteRules.perform(request, line, line.version() + 1, now, 0, 0)
                     : ClaimRules.perform(request, line, LineState.M, line.version() + 1, now);
             line = outcome.written() == null ? line : outcome.written();
             check(model, step.kind(), i, claim, claims, now, outcome.answer());

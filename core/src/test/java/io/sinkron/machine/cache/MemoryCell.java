@@ -26,6 +26,10 @@ final class MemoryCell {
         table.passed(Long.MAX_VALUE);
     }
 
+    void forgetUpTo(long version) {
+        table.apply(new MemoryTable.ForgetDead(1, version));
+    }
+
     void viewActive(long epoch) {
         table.viewActive(epoch);
     }

@@ -172,4 +172,28 @@ class MemoryTableTest {
         assertEquals(new MemoryTable.Snapshot(3, (3L << 32) + 1, List.of()), table.snapshot());
         assertEquals(0, table.bytes());
     }
+
+    @Test
+    void aHorizonForgetsTombstonesAndIgnoresLateWritesOfItsViewOnly() {
+        MemoryTable memory = new MemoryTable();
+        Bytes gone = Bytes.utf8("gone");
+        Bytes remembered = Bytes.utf8("remembered");
+        MemoryValue late = new MemoryValue(4, false, Bytes.utf8("old"), 0, List.of());
+        List<MemoryValue.RecentWrite> mark = List.of(new MemoryValue.RecentWrite("@client", 1, 4, false, 1));
+        List<MemoryValue.RecentWrite> key = List.of(new MemoryValue.RecentWrite("put:key", 1, 4, false, 1));
+        memory.at(1_000);
+        memory.apply(new MemoryOp.PutIfNewer(gone, 1, new MemoryValue(5, true, Bytes.EMPTY, 0, mark)));
+        memory.apply(new MemoryOp.PutIfNewer(remembered, 1, new MemoryValue(5, true, Bytes.EMPTY, 0, key)));
+        memory.apply(new MemoryTable.ForgetDead(1, 7));
+
+        memory = MemoryTable.restore(memory.snapshot());
+        memory.apply(new MemoryOp.PutIfNewer(gone, 1, late));
+        assertEquals(MemoryValue.absent(7, 5, 1_000), memory.value(gone), "a client learns that its mark may be gone");
+        assertEquals(key, memory.value(remembered).recent());
+        memory.at(61_000);
+        assertEquals(MemoryValue.absent(7), memory.value(gone));
+
+        memory.apply(new MemoryOp.PutIfNewer(gone, 2, late));
+        assertEquals(late, memory.value(gone), "a move copies old versions in a later view");
+    }
 }

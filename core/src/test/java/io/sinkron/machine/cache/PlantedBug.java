@@ -40,6 +40,16 @@ interface PlantedBug {
         memory.forget();
     }
 
+    /** How main memory takes a horizon. */
+    default void forgetUpTo(MemoryCell memory, long version) {
+        memory.forgetUpTo(version);
+    }
+
+    /** Whether a member's answer counts as the confirmation of a horizon. */
+    default boolean isSettled(CacheMessage.Settled answer) {
+        return answer.version() > 0;
+    }
+
     /** Whether main memory forgets a deleted key though a member still has an older value of it. */
     default boolean forgetsEarly() {
         return false;

@@ -116,4 +116,20 @@ final class PlantedLateBugs {
         return new Grant(
                 grant.epoch(), grant.key(), request, grant.txn(), grant.permission(), grant.data(), grant.stored());
     }
+
+    /** H1: main memory forgets the tombstones, and then takes any write of an absent key. */
+    static final PlantedBug HORIZON_IGNORED = new PlantedBug() {
+        @Override
+        public void forgetUpTo(MemoryCell memory, long version) {
+            memory.forget();
+        }
+    };
+
+    /** H2: a member's answer counts as its confirmation, whatever values and backups it has. */
+    static final PlantedBug HORIZON_UNCONFIRMED = new PlantedBug() {
+        @Override
+        public boolean isSettled(CacheMessage.Settled answer) {
+            return true;
+        }
+    };
 }

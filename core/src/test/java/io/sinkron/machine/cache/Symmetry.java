@@ -27,6 +27,8 @@ final class Symmetry {
             World.CRASHED,
             World.EXPIRED,
             World.ASLEEP,
+            World.ASKED,
+            World.SETTLED,
             World.ELAPSED,
             World.READER);
 

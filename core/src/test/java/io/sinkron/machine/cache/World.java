@@ -67,7 +67,16 @@ final class World {
     /** A bit for each node that stays at feature level 1. */
     static final int AT_LEVEL_ONE = 33;
 
-    static final int NODES = 34;
+    /** How often a horizon may be proposed. */
+    static final int HORIZONS = 34;
+    /** The proposed horizon's place in the versions of the first view; 0 for none. */
+    static final int PROPOSED = 35;
+    /** The nodes that were asked to confirm it, and those that have. */
+    static final int ASKED = 36;
+
+    static final int SETTLED = 37;
+
+    static final int NODES = 38;
 
     final Setup setup;
     final int size;
@@ -338,6 +347,8 @@ final class World {
                     }
                 } else if (effect instanceof CacheEffect.Complete complete) {
                     answered(node, complete);
+                } else if (effect instanceof CacheEffect.SettledAt settled) {
+                    fixed[SETTLED] |= setup.bug().isSettled(settled.answer()) ? 1 << node : 0;
                 } else if (effect instanceof CacheEffect.AuditFinding finding) {
                     throw new Violation("audit: " + finding);
                 }
@@ -401,6 +412,14 @@ final class World {
         Turn forget() {
             MemoryCell memory = memory(fixed);
             setup.bug().forget(memory);
+            fixed[MEMORY] = number(memory.snapshot());
+            return this;
+        }
+
+        /** Main memory takes a horizon of the first view. */
+        Turn forgetUpTo(long version) {
+            MemoryCell memory = memory(fixed);
+            setup.bug().forgetUpTo(memory, version);
             fixed[MEMORY] = number(memory.snapshot());
             return this;
         }

@@ -46,7 +46,7 @@ class WriteRulesTest {
     }
 
     private Answer perform(CacheRequest request) {
-        WriteRules.Outcome outcome = WriteRules.perform(request, value, next(EPOCH), now, REMEMBER_MILLIS);
+        WriteRules.Outcome outcome = WriteRules.perform(request, value, next(EPOCH), now, REMEMBER_MILLIS, 0);
         value = outcome.written() == null ? value : outcome.written();
         return outcome.answer();
     }
@@ -56,7 +56,7 @@ class WriteRulesTest {
         assertEquals(new CacheAnswer.Written(KEY, FIRST), put("a", -1, 0, null));
         assertEquals(new CacheAnswer.Written(KEY, FIRST + 1), put("b", -1, 0, null));
         WriteRules.Outcome later = WriteRules.perform(
-                new Put(KEY, Bytes.EMPTY, -1, 0, Durability.BACKED_UP, Optional.empty()), value, next(4), now, 0);
+                new Put(KEY, Bytes.EMPTY, -1, 0, Durability.BACKED_UP, Optional.empty()), value, next(4), now, 0, 0);
         assertEquals(4L << 32, later.written().version());
     }
 
@@ -146,7 +146,7 @@ class WriteRulesTest {
     @Test
     void theOutcomeOfARefusalHasNoValue() {
         Put put = new Put(KEY, Bytes.EMPTY, 9, 0, Durability.BACKED_UP, Optional.empty());
-        assertNull(WriteRules.perform(put, MemoryValue.ABSENT, FIRST, now, 0).written());
+        assertNull(WriteRules.perform(put, MemoryValue.ABSENT, FIRST, now, 0, 0).written());
         assertEquals(List.of(), MemoryValue.ABSENT.recent());
     }
 }

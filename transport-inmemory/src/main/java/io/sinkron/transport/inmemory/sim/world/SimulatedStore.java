@@ -5,6 +5,8 @@ import io.sinkron.machine.queue.QueueTables;
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
 import io.sinkron.spi.MemoryStore;
+import io.sinkron.spi.MemoryUpkeep;
+import io.sinkron.spi.MemoryUsage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueInfo;
 import io.sinkron.spi.QueueOp;
@@ -96,6 +98,20 @@ public final class SimulatedStore {
                         memory.passed(nowMillis());
                         operations.forEach(operation -> answers.add(memory.apply(operation)));
                         return answers;
+                    },
+                    answered,
+                    failed);
+        }
+
+        /** Does a step of the main memory's upkeep. The store has no limit of its own. */
+        public void upkeep(MemoryUpkeep step, Consumer<MemoryUsage> answered, Failed failed) {
+            call(
+                    () -> {
+                        memory.passed(nowMillis());
+                        if (step.horizon() > 0) {
+                            memory.apply(new MemoryTable.ForgetDead(step.epoch(), step.horizon()));
+                        }
+                        return memory.survey(step, memory.bytes(), 0);
                     },
                     answered,
                     failed);

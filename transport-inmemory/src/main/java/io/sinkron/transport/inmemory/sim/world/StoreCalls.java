@@ -37,6 +37,8 @@ final class StoreCalls {
             connection.count(of.after(), of.limit(), queues -> reply.accept(new QueueReply.QueueList(queues)), failed);
         } else if (call.request() instanceof StoreRequest.MemoryKeys of) {
             connection.keys(of.cursor(), of.limit(), page -> reply.accept(new CacheAnswer.Listed(page)), failed);
+        } else if (call.request() instanceof StoreRequest.Upkeep of) {
+            connection.upkeep(of.step(), reply::accept, failed);
         } else if (call.request() instanceof StoreRequest.Memory of) {
             connection.memory(
                     of.operations(),

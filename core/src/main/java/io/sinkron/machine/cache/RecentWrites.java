@@ -1,0 +1,210 @@
+package io.sinkron.machine.cache;
+
+import static io.sinkron.spi.MemoryValue.MAX_RECENT;
+import static io.sinkron.spi.MemoryValue.OF_CLIENT;
+
+import io.sinkron.Refusal;
+import io.sinkron.common.XxHash64;
+import io.sinkron.spi.MemoryValue.RecentWrite;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The idempotency keys in a value. Up to feature level 2 they are the last 16, and the oldest is dropped. From level 3
+ * on nothing is dropped without a trace, and the list has records of four kinds, told apart by their keys:
+ *
+ * <pre>
+ *   kind      key                 at most   stands for
+ *   hashes    # hash hash …       64        256 displaced keys of applications; their repetitions end as unknown
+ *   gap       &#64;                   1         the displaced marks, up to its version
+ *   mark      &#64; client            16        the last write of a client that had no key of the application
+ *   key       operation:key       16        a write with its answer
+ * </pre>
+ *
+ * <p>A hash has 48 bits, so one new key in ten billion is taken for a displaced one while all lists are full. Pure
+ * functions.
+ */
+@NullMarked
+public final class RecentWrites {
+    private static final int MAX_LISTS = 64;
+
+    /** The most records of a value. */
+    public static final int MAX_RECORDS = MAX_LISTS + 1 + 2 * MAX_RECENT;
+
+    /** The answer to a write whose key is among the hashes. */
+    static final Refusal FORGOTTEN =
+            new Refusal.OutcomeUnknown("a write with this idempotency key was made, and more than " + MAX_RECENT
+                    + " others have followed it, so its answer is forgotten; this call had no effect. Read the key");
+
+    /**
+     * Comes before the idempotency key of a write that was taken back, so that no release takes it for done. Such a
+     * record has the hash of the written value as its fingerprint, and whether that was overwritten as its flag.
+     */
+    static final String TAKEN_BACK = "!";
+
+    private static final String HASHES = "#";
+    private static final int HASH_CHARACTERS = 8;
+    private static final int HASHES_PER_LIST = 256;
+    private static final int LIST_CHARACTERS = HASHES.length() + HASHES_PER_LIST * HASH_CHARACTERS;
+
+    private RecentWrites() {}
+
+    /** Returns how many lists of hashes fit into a command beside a value of this size. */
+    static int maxLists(int maxValueBytes) {
+        return Math.max(1, Math.min(MAX_LISTS, maxValueBytes / 2 / LIST_CHARACTERS));
+    }
+
+    /** Returns the refusal of a write for whose key {@link #with} has no room. */
+    static Refusal tooMany(int maxLists) {
+        return new Refusal.Overloaded(
+                "idempotency keys of one cache key in five minutes", (long) maxLists * HASHES_PER_LIST + MAX_RECENT);
+    }
+
+    /** Returns the records that are younger than this cluster time. */
+    static List<RecentWrite> after(List<RecentWrite> recent, long millis) {
+        for (RecentWrite write : recent) {
+            if (write.atMillis() <= millis) {
+                return recent.stream()
+                        .filter(young -> young.atMillis() > millis)
+                        .toList();
+            }
+        }
+        return recent;
+    }
+
+    /** Returns the version after which a client's missing mark proves that its write was not made. */
+    static long knownAfter(List<RecentWrite> recent) {
+        int gap = indexOf(recent, RecentWrites::isGap);
+        if (gap >= 0) {
+            return recent.get(gap).version();
+        }
+        // A full list of level 2 may have dropped any older record.
+        return recent.size() == MAX_RECENT ? recent.get(0).version() : 0;
+    }
+
+    /** Whether an application's key is among the hashes. */
+    static boolean isDisplaced(List<RecentWrite> recent, String key) {
+        if (recent.isEmpty() || !isHashes(recent.get(0)) || key.startsWith(OF_CLIENT)) {
+            return false;
+        }
+        String hash = hash(key);
+        for (RecentWrite list : recent) {
+            for (int at = HASHES.length(); isHashes(list) && at < list.key().length(); at += HASH_CHARACTERS) {
+                if (list.key().startsWith(hash, at)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    /** Returns the characters of all hashes. */
+    static long hashBytes(List<RecentWrite> recent) {
+        long bytes = 0;
+        for (int i = 0; i < recent.size() && isHashes(recent.get(i)); i++) {
+            bytes += recent.get(i).key().length();
+        }
+        return bytes;
+    }
+
+    /**
+     * Returns the list with a write in place of an earlier one of its key; null if there is no room for it.
+     *
+     * @param maxLists the most lists of hashes; 0 for the rules of feature level 2
+     */
+    static @Nullable List<RecentWrite> with(List<RecentWrite> recent, RecentWrite write, int maxLists) {
+        List<RecentWrite> longer = new ArrayList<>(recent);
+        longer.removeIf(earlier -> plainKey(earlier).equals(write.key()));
+        // A member may see a list of level 3 before it has applied the raise of the level.
+        boolean isOld = maxLists == 0 && longer.size() <= MAX_RECENT && indexOf(longer, RecentWrites::isTrace) < 0;
+        Predicate<RecentWrite> isRival = other -> isOld || (!isTrace(other) && isMark(other) == isMark(write));
+        if (longer.stream().filter(isRival).count() >= MAX_RECENT) {
+            RecentWrite oldest = longer.remove(indexOf(longer, isRival));
+            if (!isOld && isMark(oldest)) {
+                widenGap(longer, oldest);
+            } else if (!isOld && !addHash(longer, oldest, Math.max(1, maxLists))) {
+                return null;
+            }
+        }
+        longer.add(write);
+        return longer;
+    }
+
+    private static void widenGap(List<RecentWrite> recent, RecentWrite mark) {
+        int at = indexOf(recent, RecentWrites::isGap);
+        RecentWrite old = at < 0 ? mark : recent.remove(at);
+        recent.add(
+                lists(recent),
+                new RecentWrite(
+                        OF_CLIENT,
+                        0,
+                        Math.max(old.version(), mark.version()),
+                        false,
+                        Math.max(old.atMillis(), mark.atMillis())));
+    }
+
+    /** A list ends with its youngest key. Returns false if all lists are full. */
+    private static boolean addHash(List<RecentWrite> recent, RecentWrite displaced, int maxLists) {
+        int lists = lists(recent);
+        String hashes = HASHES;
+        long atMillis = displaced.atMillis();
+        if (lists > 0 && recent.get(lists - 1).key().length() < LIST_CHARACTERS) {
+            RecentWrite last = recent.remove(--lists);
+            hashes = last.key();
+            atMillis = Math.max(atMillis, last.atMillis());
+        } else if (lists >= maxLists) {
+            return false;
+        }
+        recent.add(lists, new RecentWrite(hashes + hash(plainKey(displaced)), 0, 0, false, atMillis));
+        return true;
+    }
+
+    /** The lists of hashes come first. */
+    private static int lists(List<RecentWrite> recent) {
+        int other = indexOf(recent, write -> !isHashes(write));
+        return other < 0 ? recent.size() : other;
+    }
+
+    private static String hash(String key) {
+        long hash = XxHash64.hash(key.getBytes(StandardCharsets.UTF_8), 0);
+        return Base64.getEncoder()
+                .encodeToString(ByteBuffer.allocate(Long.BYTES).putLong(hash).array())
+                .substring(0, HASH_CHARACTERS);
+    }
+
+    private static int indexOf(List<RecentWrite> recent, Predicate<RecentWrite> isWanted) {
+        for (int i = 0; i < recent.size(); i++) {
+            if (isWanted.test(recent.get(i))) {
+                return i;
+            }
+        }
+        return -1;
+    }
+
+    private static String plainKey(RecentWrite write) {
+        return write.key().startsWith(TAKEN_BACK) ? write.key().substring(TAKEN_BACK.length()) : write.key();
+    }
+
+    /** Whether the record stands for writes that were displaced. */
+    static boolean isTrace(RecentWrite write) {
+        return isHashes(write) || isGap(write);
+    }
+
+    private static boolean isHashes(RecentWrite write) {
+        return write.key().startsWith(HASHES);
+    }
+
+    private static boolean isGap(RecentWrite write) {
+        return write.key().equals(OF_CLIENT);
+    }
+
+    private static boolean isMark(RecentWrite write) {
+        return plainKey(write).startsWith(OF_CLIENT);
+    }
+}

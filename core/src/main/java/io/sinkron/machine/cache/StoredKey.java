@@ -1,0 +1,46 @@
+package io.sinkron.machine.cache;
+
+import io.sinkron.Bytes;
+import io.sinkron.common.HeapSize;
+import io.sinkron.machine.image.ImageList.ImageElement;
+import io.sinkron.spi.MemoryValue;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** One key of a {@link MemoryTable}, with its place in the {@link MemoryIndex}. Machine only. */
+@NullMarked
+final class StoredKey extends ImageElement<StoredKey> {
+    /** The heap of a key's map entry and of this object. */
+    private static final int OVERHEAD_BYTES = HeapSize.ENTRY + HeapSize.OBJECT;
+
+    /** The heap of an entry in the set of end times. */
+    private static final int END_BYTES = HeapSize.ENTRY + HeapSize.OBJECT;
+
+    final Bytes key;
+    MemoryValue value = MemoryValue.ABSENT;
+
+    /** When the value or its idempotency keys end, in cluster time; 0 for never. */
+    long endMillis;
+
+    /** Grows with each entry that is stored or spared. */
+    long order;
+
+    @Nullable
+    StoredKey older;
+
+    @Nullable
+    StoredKey newer;
+
+    StoredKey(Bytes key) {
+        this.key = key;
+    }
+
+    long bytes() {
+        return bytes(key, value) + (endMillis == 0 ? 0 : END_BYTES);
+    }
+
+    /** Returns the heap that a key with this value and without an end takes. */
+    static long bytes(Bytes key, MemoryValue value) {
+        return OVERHEAD_BYTES + HeapSize.of(key) + value.heapBytes();
+    }
+}

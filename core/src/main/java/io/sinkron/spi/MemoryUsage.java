@@ -1,0 +1,59 @@
+package io.sinkron.spi;
+
+import io.sinkron.Answer;
+import io.sinkron.Bytes;
+import io.sinkron.cluster.CacheUse;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The contents of main memory after a {@link MemoryUpkeep}. Immutable.
+ *
+ * @param caches the caches that have entries or a descriptor
+ * @param dead the tombstones that a horizon would remove
+ * @param oldest the entries that were asked for, the oldest first
+ * @param usedBytes all that the store contains, also besides caches
+ * @param maxBytes the size at which the store refuses data; 0 if it has no such limit
+ */
+@NullMarked
+public record MemoryUsage(List<CacheUse> caches, Dead dead, List<Entry> oldest, long usedBytes, long maxBytes)
+        implements Answer {
+    /** The usage of a store that counts nothing. Nothing is evicted from such a store. */
+    public static final MemoryUsage UNKNOWN = new MemoryUsage(List.of(), Dead.NONE, List.of(), 0, Long.MAX_VALUE);
+
+    /**
+     * Takes immutable copies.
+     *
+     * @param caches the caches that have entries or a descriptor
+     * @param dead the tombstones that a horizon would remove
+     * @param oldest the entries that were asked for, the oldest first
+     * @param usedBytes all that the store contains
+     * @param maxBytes the size at which the store refuses data; 0 if it has no such limit
+     */
+    public MemoryUsage {
+        caches = List.copyOf(caches);
+        oldest = List.copyOf(oldest);
+    }
+
+    /**
+     * The {@linkplain MemoryValue#isDead dead} keys.
+     *
+     * @param bytes their size
+     * @param lowestVersion the lowest of their versions; 0 if there is no dead key
+     * @param highestVersion the highest of their versions; 0 if there is no dead key
+     */
+    public record Dead(long bytes, long lowestVersion, long highestVersion) {
+        /** No key is dead. */
+        public static final Dead NONE = new Dead(0, 0, 0);
+    }
+
+    /**
+     * An entry that may be evicted.
+     *
+     * @param key the key in main memory
+     * @param version the version of its value
+     * @param bytes its part of {@link CacheUse#loadedBytes} if only loaded entries were asked for, else of
+     *     {@link CacheUse#bytes}
+     */
+    public record Entry(Bytes key, long version, long bytes) {}
+}

@@ -1,0 +1,93 @@
+-- The index by which the cluster evicts: see MemoryUpkeep. It begins with the first upkeep, which comes from feature level 3 on, and precedes each script that
+-- changes main memory. KEYS[2] is the hash for all keys. The index's own keys begin with its name, and so are in its slot:
+--   :sizes          hash        for each cache e (entries), b (bytes), l (loaded bytes) and v (evictions), each followed by the name; 'dead' for the tombstones
+--   :l:<cache>      sorted set  the loaded entries, in the order in which they were stored or spared; :p:<cache> has those that were put
+--   :dead           sorted set  the tombstones that a horizon removes, by version
+--   :ends           sorted set  the entries that Redis will forget by itself, by that time; each with its tag before it
+-- The hash of an entry has its tag in the field 'index': l or p, then size:version:. That of a tombstone with a client's mark has m there.
+local SIZES, DEAD, ENDS = KEYS[2] .. ':sizes', KEYS[2] .. ':dead', KEYS[2] .. ':ends'
+local PREFIX = string.sub(KEYS[2], 1, -4) .. ':'
+
+-- An entry counts as in the replicated memory. Where the room in Redis matters, its hash and its places in the index count, too.
+local ENTRY_BYTES, REDIS_BYTES = 210, 400
+
+local function text(number)
+  return string.format('%.0f', number)
+end
+
+-- Returns the name of a key's cache, and whether the key is its descriptor: see CacheKeys.
+local function cacheOf(key)
+  local length = string.byte(key, 1) == 0 and string.byte(key, 2) or 0
+  if length < 1 or length > 64 or #key < length + 10 then
+    return '', false
+  end
+  return string.sub(key, 3, length + 2), string.sub(key, length + 3) == '\0\0\0\0\0\0\0\0'
+end
+
+local function varint(value, at)
+  local number, scale, byte = 0, 1, 128
+  while byte >= 128 do
+    byte = string.byte(value, at)
+    number, scale, at = number + byte % 128 * scale, scale * 128, at + 1
+  end
+  return number, at
+end
+
+-- Returns whether an encoded value is a tombstone, whether it has the flag of a loaded value, and its expiry.
+local function headOf(value)
+  local _, flagAt = varint(value, 1)
+  local length, bytesAt = varint(value, flagAt + 1)
+  return string.byte(value, flagAt) == 1, length > 0 and string.byte(value, bytesAt) % 2 == 1, (varint(value, bytesAt + length))
+end
+
+local function orderOf(kind, cache)
+  return KEYS[2] .. ':' .. kind .. ':' .. cache
+end
+
+local function sizeOf(tag)
+  return tonumber(string.match(tag, '^.(%d+)'))
+end
+
+local function count(tag, cache, sign)
+  redis.call('HINCRBY', SIZES, 'e' .. cache, sign)
+  redis.call('HINCRBY', SIZES, 'b' .. cache, text(sign * sizeOf(tag)))
+  if string.sub(tag, 1, 1) == 'l' then
+    redis.call('HINCRBY', SIZES, 'l' .. cache, text(sign * (sizeOf(tag) + REDIS_BYTES)))
+  end
+end
+
+-- Enters a value that isn't a tombstone. Redis forgets it keepMillis after its expiry.
+local function enter(key, version, value, keepMillis)
+  local cache, isDescriptor = cacheOf(key)
+  local isDeleted, isLoaded, expiry = headOf(value)
+  if isDeleted then
+    return
+  elseif isDescriptor then
+    redis.call('HINCRBY', SIZES, 'e' .. cache, 0)
+    return
+  end
+  local kind = isLoaded and cache ~= '' and 'l' or 'p'
+  local tag = kind .. text(#key + #value + ENTRY_BYTES) .. ':' .. version .. ':'
+  redis.call('HSET', PREFIX .. key, 'index', tag)
+  count(tag, cache, 1)
+  if cache ~= '' then
+    redis.call('ZADD', orderOf(kind, cache), redis.call('HINCRBY', KEYS[2], 'order', 1), key)
+  end
+  if expiry > 0 then
+    redis.call('ZADD', ENDS, text(expiry + keepMillis), tag .. key)
+  end
+end
+
+-- Takes a key out of the index. The tag is that of its hash, false for none. Returns whether it was an entry.
+local function leave(key, tag)
+  if tag and tag ~= 'm' then
+    local cache = cacheOf(key)
+    count(tag, cache, -1)
+    redis.call('ZREM', orderOf(string.sub(tag, 1, 1), cache), key)
+    redis.call('ZREM', ENDS, tag .. key)
+    return true
+  elseif redis.call('ZREM', DEAD, key) == 1 then
+    redis.call('HINCRBY', SIZES, 'dead', -(#key + REDIS_BYTES))
+  end
+  return false
+end
