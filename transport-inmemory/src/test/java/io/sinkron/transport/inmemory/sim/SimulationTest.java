@@ -73,6 +73,8 @@ class SimulationTest {
             "message sent to an old address",
             "cold start with wrong clocks",
             "proxy reloaded",
+            "one kind of message late",
+            "pause after one kind of step",
             "links swizzled",
             "slow link",
             "slow link in one direction",

@@ -103,6 +103,9 @@ final class Swarm {
         means.put(FaultKind.SUSPEND, suspensions.chance(0.35) ? suspensions.nextLong(5_000, 30_000) * MILLI : 0);
         SeededRandom proxies = random.split("proxies");
         means.put(FaultKind.PROXY, proxies.chance(0.35) ? proxies.nextLong(500, 5_000) * MILLI : 0);
+        SeededRandom delays = random.split("delays");
+        means.put(FaultKind.LATE, delays.chance(0.4) ? delays.nextLong(1_000, 8_000) * MILLI : 0);
+        means.put(FaultKind.STEP_PAUSE, delays.chance(0.4) ? delays.nextLong(1_000, 8_000) * MILLI : 0);
         return means;
     }
 

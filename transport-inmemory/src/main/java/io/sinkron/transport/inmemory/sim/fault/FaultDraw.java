@@ -27,6 +27,8 @@ public final class FaultDraw {
             FaultKind.SLOW_NODE,
             FaultKind.PAUSE,
             FaultKind.STALL,
+            FaultKind.LATE,
+            FaultKind.STEP_PAUSE,
             FaultKind.SUSPEND,
             FaultKind.RESET);
 
@@ -119,6 +121,7 @@ public final class FaultDraw {
             case PAUSE, SUSPEND -> 10 + source.nextLong(source.nextBoolean() ? 500 : 10_000);
             case STALL -> 10 + source.nextLong(source.nextBoolean() ? 1_000 : 5_000);
             case RESET -> 0;
+            case LATE, STEP_PAUSE -> 200 + source.nextLong(source.nextBoolean() ? 1_500 : 7_000);
             case PROXY -> source.nextLong(101);
             case CLOG -> source.nextLong(2_000);
             case OUTAGE, SWIZZLE, STORE_MOVED, CLOCK, ADDRESS -> source.nextLong(3_000);

@@ -37,6 +37,9 @@ public final class FaultInjector {
     private static final long SLOWEST_LINK_NANOS = 1_500 * MILLI;
     private static final long SLOWEST_TURN_NANOS = 400 * MILLI;
 
+    /** How long a pause waits for its step; short, so that the node is back before the next one's fault. */
+    private static final long STEP_WAIT_NANOS = 1_500 * MILLI;
+
     /** The most steps into a turn at which a pause begins; a busy turn has dozens. */
     private static final int MOST_STEPS_TO_PAUSE = 12;
 
@@ -162,6 +165,11 @@ public final class FaultInjector {
             case STALL -> {
                 mark("loop stalled");
                 host(fault).pauseWithin(nanos, steps(source), source.nextInt(3) > 0, Stopped.LOOP);
+            }
+            case STEP_PAUSE -> host(fault).pauseAfterAStep(nanos, STEP_WAIT_NANOS, source);
+            case LATE -> {
+                mark("one kind of message late");
+                host(fault).delayAKind(nanos, source);
             }
             case DISK_STALL -> {
                 mark("disk stalled");

@@ -58,7 +58,11 @@ public enum FaultKind {
     /** The connection of a client breaks, and only one of its ends is told. */
     RESET(false),
     /** The proxy of a member reloads: it closes all of the member's connections, and carries new ones within 100 ms. */
-    PROXY(false);
+    PROXY(false),
+    /** One kind of message or answer is seconds late at one process, while all other kinds arrive. */
+    LATE(true),
+    /** One process pauses right after it has sent one kind of message, or given one kind of answer. */
+    STEP_PAUSE(true);
 
     private final boolean takesANode;
 

@@ -109,6 +109,8 @@ public abstract class SimulatedHost {
     private final ApplicationThreads threads;
     private final Deque<NodeInput> mailbox = new ArrayDeque<>();
     private final Deque<NodeInput> sockets = new ArrayDeque<>();
+    private final Delays delays = new Delays();
+    private Runnable pauseAfterEffect = () -> {};
     private NodeQuality quality = NodeQuality.PERFECT;
     private Optional<SimulatedProcess.Application> application = Optional.empty();
     private Duration lockTimeToLive = Duration.ZERO;
@@ -249,7 +251,9 @@ public abstract class SimulatedHost {
     /** Begins a start: a new clock, and an empty loop. {@link #launch} follows when there is a state machine. */
     final void boot() {
         long now = world.scheduler().nowNanos();
-        int ppm = random.nextInt(-quality.maxRatePpm(), quality.maxRatePpm() + 1);
+        int most = quality.maxRatePpm();
+        // Half of the clocks are at the limit.
+        int ppm = Math.max(-most, Math.min(most, 2 * random.nextInt(-most, most + 1)));
         clock = new NodeClock(now, random.nextLong(-ORIGIN_RANGE_NANOS, ORIGIN_RANGE_NANOS), ppm);
         suspendedNanos = 0;
         readAtNanos = now;
@@ -307,7 +311,7 @@ public abstract class SimulatedHost {
      * @param entering is told when the loop takes the input
      */
     final void arrived(Input input, Runnable entering) {
-        if (!isUp) {
+        if (!isUp || delays.holds(input, () -> arrived(input, entering))) {
             return;
         }
         NodeInput arrival = (machine, now) -> {
@@ -360,7 +364,7 @@ public abstract class SimulatedHost {
 
     /** A store or a function has answered the node that asked it. */
     final void answered(int start, Input input) {
-        if (start == starts && isUp) {
+        if (start == starts && isUp && !delays.holds(input, () -> answered(start, input))) {
             put((machine, now) -> {
                 record(Event.STORE);
                 machine.step(input, now);
@@ -379,6 +383,8 @@ public abstract class SimulatedHost {
         starts++;
         mailbox.clear();
         sockets.clear();
+        delays.clear();
+        delays.forgetPause();
         isOff = withMachine;
         world.network().connections().ended(id, withMachine);
         ended(withMachine);
@@ -475,6 +481,21 @@ public abstract class SimulatedHost {
         }
     }
 
+    /** The process stands still right after its next effect of one kind, if there is one within {@code withinNanos}. */
+    public void pauseAfterAStep(long nanos, long withinNanos, SeededRandom source) {
+        delays.pauseAfterAKind(source);
+        pauseAfterEffect = () -> pauseWithin(nanos, 0, false, Stopped.PROCESS);
+        after(withinNanos, delays::forgetPause);
+    }
+
+    /** All messages or answers of one kind that arrive within this time wait until its end. */
+    public void delayAKind(long nanos, SeededRandom source) {
+        if (isUp) {
+            delays.delayAKind(source);
+            after(nanos, delays::release);
+        }
+    }
+
     /** After each step of a turn: whether the node stands still here. */
     private boolean standsStill() {
         if (stepsToPause == NEVER) {
@@ -506,8 +527,10 @@ public abstract class SimulatedHost {
         after(nanos, this::goOn);
     }
 
-    /** Ends a pause, and forgets one that is still to come. */
+    /** Ends a pause and all delays, and forgets a pause that is still to come. */
     public void resume() {
+        delays.forgetPause();
+        delays.release();
         stepsToPause = NEVER;
         goOn();
     }
@@ -631,6 +654,10 @@ public abstract class SimulatedHost {
             NodeEffect effect = effects.next();
             world.recorder().trace(id().value(), () -> "   " + effect);
             driver().perform(effect);
+            if (delays.pausesAfter(effect)) {
+                world.recorder().marks().reached("pause after one kind of step");
+                pauseAfterEffect.run();
+            }
             if (start != starts || standsStill()) {
                 return;
             }
