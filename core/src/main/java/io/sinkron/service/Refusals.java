@@ -53,7 +53,8 @@ public final class Refusals {
             return new Refusal.Unavailable("the request did not reach the leader within its wait of " + wait, 100);
         }
         return answer instanceof LockAnswer.LockTimeout timeout && timeout.waitedMillis() < wait.toMillis()
-                ? new LockAnswer.LockTimeout(timeout.lock(), timeout.holders(), wait.toMillis(), timeout.keptMillis())
+                ? new LockAnswer.LockTimeout(
+                        timeout.lock(), timeout.holders(), wait.toMillis(), timeout.keptMillis(), timeout.holderLabel())
                 : answer;
     }
 

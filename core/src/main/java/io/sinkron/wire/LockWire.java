@@ -1,6 +1,7 @@
 package io.sinkron.wire;
 
 import io.sinkron.common.Command.CommandId;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.CycleStep;
 import io.sinkron.lock.DeadlockPolicy;
 import io.sinkron.lock.LastTick;
@@ -271,6 +272,7 @@ public final class LockWire {
         private static final int IDEMPOTENCY_MISMATCH = 37;
         private static final int TOO_MANY = 38;
         private static final int TICK_PAST = 39;
+        private static final int LOCK_TIMEOUT_WITH_LABEL = 40;
 
         private LockAnswerWire() {}
 
@@ -286,9 +288,13 @@ public final class LockWire {
             } else if (answer instanceof SessionOpened a) {
                 out.u8(SESSION_OPENED).text(a.session()).varint(a.ttlMillis());
             } else if (answer instanceof LockTimeout a) {
-                out.u8(LOCK_TIMEOUT).text(a.lock());
+                boolean hasLabel = !a.holderLabel().isEmpty() && out.knows(FeatureLevel.V3);
+                out.u8(hasLabel ? LOCK_TIMEOUT_WITH_LABEL : LOCK_TIMEOUT).text(a.lock());
                 out.list(a.holders(), LockAnswerWire::holder);
                 out.varint(a.waitedMillis()).varint(a.keptMillis());
+                if (hasLabel) {
+                    out.text(a.holderLabel());
+                }
             } else if (answer instanceof WaitCancelled a) {
                 out.u8(WAIT_CANCELLED).text(a.lock());
             } else if (answer instanceof Deadlock a) {
@@ -347,6 +353,9 @@ public final class LockWire {
                 case SESSION_VIEWS -> new SessionViews(in.list(6, LockAnswerWire::session));
                 case LOCK_TIMEOUT ->
                     new LockTimeout(in.text(), in.list(5, LockAnswerWire::holder), in.varint(), in.varint());
+                case LOCK_TIMEOUT_WITH_LABEL ->
+                    new LockTimeout(
+                            in.text(), in.list(5, LockAnswerWire::holder), in.varint(), in.varint(), holderLabel(in));
                 case WAIT_CANCELLED -> new WaitCancelled(in.text());
                 case DEADLOCK -> new Deadlock(in.text(), in.list(8, LockAnswerWire::step));
                 case NOT_HOLDER -> new NotHolder(in.text(), owner(in), in.signed());
@@ -408,6 +417,15 @@ public final class LockWire {
 
         private static CycleStep step(WireReader in) throws MalformedMessageException {
             return new CycleStep(owner(in), in.text(), in.text(), mode(in), owner(in), mode(in));
+        }
+
+        /** Reads a label that is only written if it isn't empty. */
+        static String holderLabel(WireReader in) throws MalformedMessageException {
+            String label = in.text();
+            if (label.isEmpty() || !in.knows(FeatureLevel.V3)) {
+                throw in.malformed("a holder's label is empty, or unknown to this version");
+            }
+            return label;
         }
 
         private static void holder(WireWriter out, Holder holder) {
@@ -498,6 +516,9 @@ public final class LockWire {
 
         /** Added once more if the tick counts only when its job is done. Feature level 3. */
         private static final long UNTIL_DONE = HAS_TICK;
+
+        /** Added to the depth of a hold that has a label. Feature level 3. */
+        private static final long HAS_LABEL = 1L << Integer.SIZE - 1;
 
         private LockSnapshotWire() {}
 
@@ -633,19 +654,30 @@ public final class LockWire {
         private static void hold(WireWriter out, HoldImage image) {
             LockAnswerWire.mode(LockAnswerWire.owner(out, image.owner()), image.mode())
                     .varint(image.token())
-                    .varint(image.depth())
+                    .varint(image.depth() + (image.label().isEmpty() ? 0 : HAS_LABEL))
                     .varint(image.order());
             out.list(image.levels(), LockSnapshotWire::level);
+            if (!image.label().isEmpty()) {
+                out.text(image.label());
+            }
         }
 
         private static HoldImage hold(WireReader in) throws MalformedMessageException {
+            LockOwner owner = LockAnswerWire.owner(in);
+            LockMode mode = LockAnswerWire.mode(in);
+            long token = in.varint();
+            long depth = in.varint("depth", 1, HAS_LABEL + Integer.MAX_VALUE);
+            if (depth == HAS_LABEL) {
+                throw in.malformed("a hold has the depth 0");
+            }
             return new HoldImage(
-                    LockAnswerWire.owner(in),
-                    LockAnswerWire.mode(in),
+                    owner,
+                    mode,
+                    token,
+                    (int) (depth % HAS_LABEL),
                     in.varint(),
-                    (int) in.varint("depth", 1, Integer.MAX_VALUE),
-                    in.varint(),
-                    in.list(3, LockSnapshotWire::level));
+                    in.list(3, LockSnapshotWire::level),
+                    depth > HAS_LABEL ? LockAnswerWire.holderLabel(in) : "");
         }
 
         private static void level(WireWriter out, LevelImage image) {

@@ -223,7 +223,7 @@ class LockWireProperties {
                     new LockAnswer.TooMany(text(), number()),
                     new LockAnswer.NotHolder(text(), owner(), -number()),
                     new LockAnswer.Deadlock(text(), List.of(step(), step())),
-                    new LockAnswer.LockTimeout(text(), List.of(holder()), number(), number())));
+                    new LockAnswer.LockTimeout(text(), List.of(holder()), number(), number(), text())));
             answers.add(new LockAnswer.GrantedAll(List.of(granted(), granted())));
             answers.add(new LockAnswer.GraphView(
                     List.of(new LockGraph.Edge(owner(), owner(), text())), List.of(refused())));
@@ -247,7 +247,8 @@ class LockWireProperties {
                             number(),
                             depth(),
                             number(),
-                            List.of(new LevelImage(Optional.of(text()), number(), List.of(id(), id()))))),
+                            List.of(new LevelImage(Optional.of(text()), number(), List.of(id(), id()))),
+                            text())),
                     List.of(wait(number(), List.of())),
                     List.of(wait(number(), List.of(wait(0, List.of())))),
                     List.of(wait(number(), List.of())),

@@ -1,6 +1,7 @@
 package io.sinkron.machine.lock;
 
 import io.sinkron.common.Command.CommandId;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.LockMode;
 import io.sinkron.machine.lock.LockAnswer.Granted;
 import io.sinkron.machine.lock.LockAnswer.GrantedAll;
@@ -35,9 +36,10 @@ final class Holds {
      * @param remember the request's key, or null
      * @return the answer
      */
-    Granted grant(Owner owner, Lock lock, LockMode mode, Remember remember, long leastMillis, CommandId id) {
+    Granted grant(
+            Owner owner, String label, Lock lock, LockMode mode, Remember remember, long leastMillis, CommandId id) {
         boolean isSingle = remember == null && lock.holdOf(owner) == null;
-        Level level = grant(owner, lock, mode, remember, leastMillis, isSingle);
+        Level level = grant(owner, label, lock, mode, remember, leastMillis, isSingle);
         Hold hold = lock.holdOf(owner);
         if (isSingle) {
             state.setSingleGrant(hold, id);
@@ -50,8 +52,15 @@ final class Holds {
     }
 
     /** Grants a lock to several commands of one request. */
-    Granted grant(Owner owner, Lock lock, LockMode mode, Remember remember, long leastMillis, Collection<Ticket> to) {
-        Level level = grant(owner, lock, mode, remember, leastMillis, false);
+    Granted grant(
+            Owner owner,
+            String label,
+            Lock lock,
+            LockMode mode,
+            Remember remember,
+            long leastMillis,
+            Collection<Ticket> to) {
+        Level level = grant(owner, label, lock, mode, remember, leastMillis, false);
         to.forEach(ticket -> state.addGrant(level, ticket.id()));
         Granted answer = answer(level.hold);
         remember(owner.session, remember, answer);
@@ -63,7 +72,7 @@ final class Holds {
         List<Level> levels = new ArrayList<>(parts.size());
         List<Granted> answers = new ArrayList<>(parts.size());
         for (Wait part : parts) {
-            Level level = grant(part.owner, part.lock, part.mode, remember, 0, false);
+            Level level = grant(part.owner, part.request.label, part.lock, part.mode, remember, 0, false);
             level.together = levels;
             levels.add(level);
             answers.add(answer(level.hold));
@@ -89,11 +98,19 @@ final class Holds {
      * @param isSingle whether the grant is a new hold without a key, which has no level of its own
      * @return the level, to which the caller adds the answered commands; null for a single grant
      */
-    private Level grant(Owner owner, Lock lock, LockMode mode, Remember remember, long leastMillis, boolean isSingle) {
+    private Level grant(
+            Owner owner,
+            String label,
+            Lock lock,
+            LockMode mode,
+            Remember remember,
+            long leastMillis,
+            boolean isSingle) {
         Hold hold = lock.holdOf(owner);
         long tokenBefore = 0;
         if (hold == null) {
-            hold = new Hold(owner, lock, mode, state.index, state.nextOrder());
+            String kept = state.featureLevel >= FeatureLevel.V3 ? label : "";
+            hold = new Hold(owner, lock, mode, state.index, state.nextOrder(), kept);
             hold.depth = 1;
             state.addHold(hold);
         } else if (isReentrant(hold, mode)) {

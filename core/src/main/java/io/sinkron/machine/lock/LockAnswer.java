@@ -204,8 +204,9 @@ public sealed interface LockAnswer extends Answer {
      * @param waitedMillis how long the request waited, in milliseconds
      * @param keptMillis how long the lock stays unavailable after its last hold, which asked for a minimum
      *     time; otherwise 0
+     * @param holderLabel the label of the oldest holder's request; feature level 3, or empty
      */
-    record LockTimeout(String lock, List<Holder> holders, long waitedMillis, long keptMillis)
+    record LockTimeout(String lock, List<Holder> holders, long waitedMillis, long keptMillis, String holderLabel)
             implements LockAnswer, Refusal {
         /**
          * Takes an immutable copy.
@@ -215,14 +216,20 @@ public sealed interface LockAnswer extends Answer {
          * @param waitedMillis how long the request waited, in milliseconds
          * @param keptMillis how long the lock stays unavailable after its last hold, which asked for a
          *     minimum time
+         * @param holderLabel the label of the oldest holder's request, or empty
          */
         public LockTimeout {
             holders = List.copyOf(holders);
         }
 
+        /** Creates the answer for a holder without a label. */
+        public LockTimeout(String lock, List<Holder> holders, long waitedMillis, long keptMillis) {
+            this(lock, holders, waitedMillis, keptMillis, "");
+        }
+
         @Override
         public long heapBytes() {
-            return (1L + holders.size()) * 4 * HeapSize.OBJECT;
+            return (1L + holders.size()) * 4 * HeapSize.OBJECT + (holderLabel.isEmpty() ? 0 : HeapSize.of(holderLabel));
         }
 
         @Override
@@ -237,9 +244,14 @@ public sealed interface LockAnswer extends Answer {
                         + " ms: its last holder asked for a least time";
             }
             String first =
-                    holders.isEmpty() ? "" : " (" + holders.get(0).owner().name() + (holders.size() > 1 ? ", …)" : ")");
+                    holders.isEmpty() ? "" : " (" + who(holders.get(0).owner()) + (holders.size() > 1 ? ", …)" : ")");
             return "The lock '" + lock + "' stayed busy for " + waitedMillis + " ms; holders: " + holders.size()
                     + first;
+        }
+
+        /** Without a label, the session leads to the holder's node. */
+        private String who(LockOwner owner) {
+            return holderLabel.isEmpty() ? owner.name() + " of session " + owner.session() : holderLabel;
         }
 
         @Override

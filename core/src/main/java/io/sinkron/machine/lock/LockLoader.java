@@ -95,7 +95,7 @@ public final class LockLoader {
             lock.makeQueue().keptUntilMillis = image.keptUntilMillis();
         }
         for (HoldImage each : image.holders()) {
-            Hold hold = new Hold(owner(each.owner()), lock, each.mode(), each.token(), each.order());
+            Hold hold = new Hold(owner(each.owner()), lock, each.mode(), each.token(), each.order(), each.label());
             hold.depth = each.depth();
             loadLevels(hold, each.levels());
             holds.add(hold);

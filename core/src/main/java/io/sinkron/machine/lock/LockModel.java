@@ -262,7 +262,13 @@ final class LockModel {
             List<HoldImage> images = new ArrayList<>(holders);
             for (Hold hold = firstHold; hold != null; hold = hold.nextInLock) {
                 images.add(new HoldImage(
-                        hold.owner.id(), hold.mode, hold.token, hold.depth, hold.order, hold.levelImages()));
+                        hold.owner.id(),
+                        hold.mode,
+                        hold.token,
+                        hold.depth,
+                        hold.order,
+                        hold.levelImages(),
+                        hold.label));
             }
             return queue == null
                     ? new LockImage(name, images, List.of(), List.of(), List.of(), 0)
@@ -304,6 +310,8 @@ final class LockModel {
         int depth;
         /** Its rank among all holds by the time of the grant. */
         final long order;
+        /** The label of the request that began it; empty if that had none, or was granted below feature level 3. */
+        final String label;
         /** The command of the only grant, if {@link #levels} is null. */
         CommandId grant;
         /** The grants of this hold; null for a single one without a key. */
@@ -314,11 +322,12 @@ final class LockModel {
         Hold prevOfOwner;
         Hold nextOfOwner;
 
-        Hold(Owner owner, Lock lock, LockMode mode, long token, long order) {
+        Hold(Owner owner, Lock lock, LockMode mode, long token, long order, String label) {
             this.owner = owner;
             this.lock = lock;
             this.mode = mode;
             this.token = token;
+            this.label = label;
             this.order = order;
         }
 

@@ -105,8 +105,10 @@ public sealed interface LockRecord extends ImageRecord {
      *
      * @param order its rank among all holds by the time of the grant
      * @param levels its grants, oldest first
+     * @param label of the request that began it; feature level 3, or empty
      */
-    record HoldImage(LockOwner owner, LockMode mode, long token, int depth, long order, List<LevelImage> levels) {
+    record HoldImage(
+            LockOwner owner, LockMode mode, long token, int depth, long order, List<LevelImage> levels, String label) {
         /** Takes an immutable copy. */
         public HoldImage {
             levels = List.copyOf(levels);

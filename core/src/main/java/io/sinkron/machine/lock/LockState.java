@@ -429,14 +429,18 @@ final class LockState {
     void addHold(Hold hold) {
         hold.link();
         holdCount++;
-        bytes += HOLD_BYTES;
+        bytes += bytes(hold);
+    }
+
+    private static long bytes(Hold hold) {
+        return HOLD_BYTES + (hold.label.isEmpty() ? 0 : HeapSize.of(hold.label));
     }
 
     /** Removes a hold with all its levels. */
     void removeHold(Hold hold) {
         hold.unlink();
         holdCount--;
-        bytes -= HOLD_BYTES;
+        bytes -= bytes(hold);
         if (hold.levels == null) {
             singleGrants.remove(hold);
             bytes -= GRANT_BYTES;

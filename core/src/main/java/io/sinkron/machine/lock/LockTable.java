@@ -475,6 +475,7 @@ public final class LockTable {
                     id,
                     holds.grant(
                             state.owner(session, acquire.owner().name()),
+                            acquire.label(),
                             state.lock(acquire.lock()),
                             acquire.mode(),
                             remember,
@@ -678,7 +679,8 @@ public final class LockTable {
                 lock.name,
                 LockReader.holders(lock, state.limits.holdersNamed()),
                 waitedMillis,
-                lock.keptMillis(state.stampMillis));
+                lock.keptMillis(state.stampMillis),
+                lock.firstHold == null ? "" : lock.firstHold.label);
     }
 
     private void release(CommandId id, Release release) {

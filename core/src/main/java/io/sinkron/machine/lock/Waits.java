@@ -311,6 +311,7 @@ final class Waits {
                     request,
                     holds.grant(
                             request.owner,
+                            request.label,
                             wait.lock,
                             wait.mode,
                             request.remember,

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.common.Command.CommandId;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.DeadlockPolicy;
 import io.sinkron.lock.LockLimits;
 import io.sinkron.lock.LockStatus.Holder;
@@ -146,6 +147,22 @@ class LockTableTest {
         script.free("s2/a", "L", other);
         assertEquals(1, script.granted(upgrade).holds());
         script.assertWaits(writer);
+    }
+
+    @Test
+    void fromLevelThreeOnATimeoutHasTheLabelOfTheHolder() {
+        script.level = FeatureLevel.V3;
+        long token = script.hold("s1/a", "L", E);
+        script.acquire("s1/b", "L", E);
+        assertEquals(
+                "label of s1/a",
+                script.answer(script.tryAcquire("s2/a", "L", E), LockTimeout.class)
+                        .holderLabel());
+        script.release("s1/a", "L", token);
+        assertEquals(
+                "label of s1/b",
+                script.answer(script.tryAcquire("s2/a", "L", E), LockTimeout.class)
+                        .holderLabel());
     }
 
     @Test

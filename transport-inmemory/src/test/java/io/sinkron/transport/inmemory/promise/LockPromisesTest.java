@@ -67,6 +67,23 @@ class LockPromisesTest {
     }
 
     @Test
+    void aTimeoutNamesTheHoldersNodeAndThread() {
+        int client = three.addClient();
+        three.run(0, () -> {
+            Thread.currentThread().setName("importer");
+            three.node(0).locks().lock("stock", LONG);
+        });
+        for (int asker : new int[] {1, client}) {
+            String message = assertThrows(
+                            LockTimeoutException.class,
+                            () -> three.run(
+                                    asker, () -> three.node(asker).locks().lock("stock", Duration.ofMillis(300))))
+                    .getMessage();
+            assertTrue(message.endsWith("holders: 1 (n1/importer)"), message);
+        }
+    }
+
+    @Test
     void tokensGrowOverANewFounding() {
         long before = three.await(ask(0, exclusive("a"))).fencingToken();
         three.machines().forEach(node -> node.crash(true));
