@@ -772,6 +772,12 @@ paths:
                     - type: 'null'
                   default: null
                 max_length: {type: integer, minimum: 0, maximum: 1000000000, default: 0}
+                max_bytes:
+                  type: integer
+                  minimum: 0
+                  maximum: 1000000000000000
+                  default: 0
+                  description: The most bytes of its messages, each with about 400 bytes of bookkeeping. Another value than 0 needs feature level 3.
                 retention_ms: {type: integer, minimum: 0, maximum: 2592000000, default: 0}
                 dedup_window_ms:
                   type: integer
@@ -1035,6 +1041,53 @@ paths:
                 required: [returned, stale]
                 properties:
                   returned: {type: integer, minimum: 0}
+                  stale: {$ref: '#/components/schemas/Stale'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchQueue'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '415': {$ref: '#/components/responses/UnsupportedEncoding'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /queues/{queue}/postpone:
+    parameters:
+      - $ref: '#/components/parameters/queue'
+      - $ref: '#/components/parameters/timeout'
+    post:
+      tags: [queues]
+      operationId: postpone
+      summary: Gives deliveries back until a later time, without a failure.
+      description: >-
+        The messages count neither as delivered nor as failed. They keep their places in their groups, and still expire.
+        Needs feature level 3.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [receipts, delay_ms]
+              properties:
+                receipts: {$ref: '#/components/schemas/Receipts'}
+                delay_ms: {type: integer, minimum: 0, maximum: 2592000000}
+      responses:
+        '200':
+          description: Which were postponed.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [postponed, stale]
+                properties:
+                  postponed: {type: integer, minimum: 0}
                   stale: {$ref: '#/components/schemas/Stale'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -2501,6 +2554,7 @@ components:
             Where dead messages go, those that still wait included; without one they are dropped. Where dead-letter queues lead back to this one, its dead
             messages wait until another is named.
         max_length: {type: integer, minimum: 0, description: '0: no bound.'}
+        max_bytes: {type: integer, minimum: 0, description: '0: no bound.'}
         retention_ms: {type: integer, minimum: 0, description: '0: no bound.'}
         dedup_window_ms: {type: integer, minimum: 1000, description: How long a `dedup_id` is remembered.}
     Next:

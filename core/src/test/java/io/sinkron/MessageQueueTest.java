@@ -19,10 +19,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -30,6 +32,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Typed queues and their consumers, on one node. */
 @Timeout(60)
@@ -255,5 +259,18 @@ class MessageQueueTest {
         assertFalse(queue.cancel(urgent), "it is with a consumer");
         order.ack();
         assertEquals(0, queue.stats().delayed());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void handlersRunOnTheThreadsOfAFactoryUnlessItFails(boolean isFailing, TestInfo test) throws Exception {
+        ThreadFactory factory = code -> isFailing ? null : new Thread(code, "own");
+        CompletableFuture<String> thread = new CompletableFuture<>();
+        QueueConsumer consumer = queue(test)
+                .subscribe(job -> thread.complete(Thread.currentThread().getName()), QUICK_RETRIES.threads(factory));
+        queue(test).send("job");
+        assertEquals(!isFailing, thread.get(SOON.toSeconds(), TimeUnit.SECONDS).equals("own"));
+        consumer.close();
+        assertEquals(0, queue(test).stats().inFlight());
     }
 }

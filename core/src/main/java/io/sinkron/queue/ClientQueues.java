@@ -83,6 +83,20 @@ public interface ClientQueues {
             String queue, List<String> receipts, Duration delay, boolean isDead, String reason, CallOptions options);
 
     /**
+     * Gives deliveries back until a later time, without a failure; see {@link Delivery#postpone}.
+     *
+     * @param queue the queue's name
+     * @param receipts 1 to 1 000 receipts of deliveries
+     * @param delay how long the messages stay hidden, up to 30 days
+     * @param options how the call is made
+     * @return how many were postponed, and the stale receipts
+     */
+    default CompletableFuture<Settled> postponeAsync(
+            String queue, List<String> receipts, Duration delay, CallOptions options) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException("postponeAsync"));
+    }
+
+    /**
      * Gives back deliveries that never reached their consumer, such as those of a client that hung up: at once, to their old place, and not counted as failed.
      *
      * @param queue the queue's name

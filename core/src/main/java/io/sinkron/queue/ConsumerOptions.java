@@ -283,7 +283,7 @@ public record ConsumerOptions(
      * Lets a factory make the threads of the handlers, such as one of virtual threads. The consumer starts them as
      * messages come, and ends those that are idle.
      *
-     * @param factory is called on the node's own threads, so it must return at once
+     * @param factory if it fails, a daemon thread of the node runs the handlers
      * @return the changed copy
      */
     public ConsumerOptions threads(ThreadFactory factory) {

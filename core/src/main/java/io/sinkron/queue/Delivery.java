@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A message that was delivered to this consumer. Other consumers don't see it until it is settled by {@link #ack}, {@link #retry} or {@link #reject}, or its visibility timeout is over;
+ * A message that was delivered to this consumer. Other consumers don't see it until it is settled by {@link #ack}, {@link #retry}, {@link #postpone} or {@link #reject}, or its visibility timeout is over;
  * then it is delivered again. So a message may be handled more than once, and its handler should be idempotent.
  *
  * <p>The methods that settle a delivery return false if it no longer belongs to this consumer: its time was over, or it was settled before. They throw the {@link SinkronException}
@@ -19,7 +19,7 @@ public interface Delivery<T> extends QueuedMessage<T> {
      * Returns whether an earlier consumer may have begun this message. This is also true after a crash of a consumer
      * with fast handlers, which {@link #attempt} doesn't count.
      *
-     * @return false if no handler has seen the message before
+     * @return false if no handler has seen the message before, other than to {@link #postpone} it
      */
     default boolean isRedelivered() {
         return attempt() > 1;
@@ -55,6 +55,39 @@ public interface Delivery<T> extends QueuedMessage<T> {
      * @return what the blocking form returns
      */
     CompletableFuture<Boolean> retryAsync(Duration delay);
+
+    /**
+     * Gives the message back until a later time, without a failure: neither {@link #attempt} nor {@link #failures} grows,
+     * however often this is called. The message keeps its place in its group, so the rest of the group waits too. It still
+     * expires.
+     *
+     * <pre>{@code
+     * calls.subscribe(call -> {
+     *     Response response = partner.send(call.value());
+     *     if (response.status() == 429) {
+     *         call.postpone(response.retryAfter());
+     *     }
+     * });
+     * }</pre>
+     *
+     * <p>Needs feature level 3.
+     *
+     * @param delay zero to 30 days
+     * @return whether this consumer still had the message
+     */
+    default boolean postpone(Duration delay) {
+        throw new UnsupportedOperationException("postpone");
+    }
+
+    /**
+     * Asynchronous {@link #postpone}.
+     *
+     * @param delay zero to 30 days
+     * @return what the blocking form returns
+     */
+    default CompletableFuture<Boolean> postponeAsync(Duration delay) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException("postponeAsync"));
+    }
 
     /**
      * Makes the message a dead letter at once: moves it to the queue's dead-letter queue, or drops it if there is none.

@@ -33,7 +33,7 @@ public interface MessageQueue<T> {
      *
      * @param value the value, not null
      * @return the message's id
-     * @throws QueueFullException if the queue has its {@code maxLength} of messages
+     * @throws QueueFullException if the queue is at its {@code maxLength} or {@code maxBytes}
      */
     default String send(T value) {
         return send(Message.of(value));
@@ -82,8 +82,9 @@ public interface MessageQueue<T> {
      * reindex.sendLatest(document.id(), document.text(), Duration.ofSeconds(3));
      * }</pre>
      *
-     * <p>If a process dies or the cache is away during a call, an earlier message may be delivered too. The last one is
-     * never lost. Unlike a {@linkplain Message#deduplicationId deduplication id}, a key keeps the last message and not
+     * <p>If a process dies or the cache is away during a call, an earlier message may be delivered too. So is one that
+     * has been due for more than 10 s. The last one is never lost.
+     * Unlike a {@linkplain Message#deduplicationId deduplication id}, a key keeps the last message and not
      * the first, and never drops one because another was handled.
      *
      * @param key 1 to 128 bytes of UTF-8

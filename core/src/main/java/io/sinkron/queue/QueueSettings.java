@@ -21,6 +21,7 @@ import java.util.Optional;
  * @param maxLength the most messages it may hold (ready, delayed and in flight), 0 to 1 000 000 000
  * @param retentionMillis how long a message lives at most, 0 to 2 592 000 000
  * @param deduplicationWindowMillis how long a deduplication id is remembered, 1 000 to 2 592 000 000
+ * @param maxBytes the most bytes of the messages that it may hold, see {@link #maxBytes(long)}; 0 to {@link #MAX_BYTES}
  */
 public record QueueSettings(
         long visibilityTimeoutMillis,
@@ -28,7 +29,8 @@ public record QueueSettings(
         Optional<String> deadLetter,
         long maxLength,
         long retentionMillis,
-        long deduplicationWindowMillis) {
+        long deduplicationWindowMillis,
+        long maxBytes) {
     /** The shortest visibility timeout. */
     public static final long MIN_VISIBILITY_MILLIS = 1_000;
 
@@ -46,6 +48,9 @@ public record QueueSettings(
     /** The shortest deduplication window. */
     public static final long MIN_DEDUPLICATION_WINDOW_MILLIS = 1_000;
 
+    /** The highest bound of bytes: 1 PB. */
+    public static final long MAX_BYTES = 1_000_000_000_000_000L;
+
     private static final long DAY_MILLIS = 86_400_000;
 
     /** The settings of a queue that was never configured. */
@@ -60,6 +65,7 @@ public record QueueSettings(
      * @param maxLength the most messages it may hold
      * @param retentionMillis how long a message lives at most, 0 to 2 592 000 000
      * @param deduplicationWindowMillis how long a deduplication id is remembered, 1 000 to 2 592 000 000
+     * @param maxBytes the most bytes of the messages that it may hold
      * @throws IllegalArgumentException for a value out of its range, naming it
      */
     public QueueSettings {
@@ -74,6 +80,35 @@ public record QueueSettings(
                 deduplicationWindowMillis,
                 MIN_DEDUPLICATION_WINDOW_MILLIS,
                 MAX_DELAY_MILLIS);
+        Arguments.range("maxBytes", maxBytes, 0, MAX_BYTES);
+    }
+
+    /**
+     * Creates settings without a bound of bytes.
+     *
+     * @param visibilityTimeoutMillis how long a delivery stays invisible to others, 1 000 to 43 200 000
+     * @param maxDeliveries the number of failed deliveries after which a message is dead, 0 to 1 000 000
+     * @param deadLetter the queue that dead messages move to
+     * @param maxLength the most messages it may hold
+     * @param retentionMillis how long a message lives at most, 0 to 2 592 000 000
+     * @param deduplicationWindowMillis how long a deduplication id is remembered, 1 000 to 2 592 000 000
+     * @throws IllegalArgumentException for a value out of its range, naming it
+     */
+    public QueueSettings(
+            long visibilityTimeoutMillis,
+            int maxDeliveries,
+            Optional<String> deadLetter,
+            long maxLength,
+            long retentionMillis,
+            long deduplicationWindowMillis) {
+        this(
+                visibilityTimeoutMillis,
+                maxDeliveries,
+                deadLetter,
+                maxLength,
+                retentionMillis,
+                deduplicationWindowMillis,
+                0);
     }
 
     /**
@@ -109,7 +144,7 @@ public record QueueSettings(
     public QueueSettings visibilityTimeout(Duration timeout) {
         long millis = Arguments.millis("visibilityTimeout", timeout, MIN_VISIBILITY_MILLIS, MAX_VISIBILITY_MILLIS);
         return new QueueSettings(
-                millis, maxDeliveries, deadLetter, maxLength, retentionMillis, deduplicationWindowMillis);
+                millis, maxDeliveries, deadLetter, maxLength, retentionMillis, deduplicationWindowMillis, maxBytes);
     }
 
     /**
@@ -121,7 +156,13 @@ public record QueueSettings(
      */
     public QueueSettings maxDeliveries(int deliveries) {
         return new QueueSettings(
-                visibilityTimeoutMillis, deliveries, deadLetter, maxLength, retentionMillis, deduplicationWindowMillis);
+                visibilityTimeoutMillis,
+                deliveries,
+                deadLetter,
+                maxLength,
+                retentionMillis,
+                deduplicationWindowMillis,
+                maxBytes);
     }
 
     /**
@@ -137,7 +178,8 @@ public record QueueSettings(
                 Optional.of(queue),
                 maxLength,
                 retentionMillis,
-                deduplicationWindowMillis);
+                deduplicationWindowMillis,
+                maxBytes);
     }
 
     /**
@@ -153,7 +195,33 @@ public record QueueSettings(
                 deadLetter,
                 messages,
                 retentionMillis,
-                deduplicationWindowMillis);
+                deduplicationWindowMillis,
+                maxBytes);
+    }
+
+    /**
+     * Sets the most bytes of messages that the queue may hold, so that its backlog leaves room for other queues and for
+     * caches. A send that would exceed the bound is refused with {@link QueueFullException}. A message counts with its
+     * body, headers and group, and about 400 bytes for its bookkeeping. A lower bound removes no message.
+     *
+     * <pre>{@code
+     * exports.reconfigure(settings -> settings.maxBytes(64 << 20));
+     * }</pre>
+     *
+     * <p>Needs feature level 3.
+     *
+     * @param bytes 0 to {@link #MAX_BYTES}; 0, the default, for no bound
+     * @return the changed copy
+     */
+    public QueueSettings maxBytes(long bytes) {
+        return new QueueSettings(
+                visibilityTimeoutMillis,
+                maxDeliveries,
+                deadLetter,
+                maxLength,
+                retentionMillis,
+                deduplicationWindowMillis,
+                bytes);
     }
 
     /**
@@ -165,7 +233,13 @@ public record QueueSettings(
     public QueueSettings retention(Duration time) {
         long millis = Arguments.millis("retention", time, 0, MAX_DELAY_MILLIS);
         return new QueueSettings(
-                visibilityTimeoutMillis, maxDeliveries, deadLetter, maxLength, millis, deduplicationWindowMillis);
+                visibilityTimeoutMillis,
+                maxDeliveries,
+                deadLetter,
+                maxLength,
+                millis,
+                deduplicationWindowMillis,
+                maxBytes);
     }
 
     /**
@@ -188,6 +262,6 @@ public record QueueSettings(
         long millis =
                 Arguments.millis("deduplicationWindow", window, MIN_DEDUPLICATION_WINDOW_MILLIS, MAX_DELAY_MILLIS);
         return new QueueSettings(
-                visibilityTimeoutMillis, maxDeliveries, deadLetter, maxLength, retentionMillis, millis);
+                visibilityTimeoutMillis, maxDeliveries, deadLetter, maxLength, retentionMillis, millis, maxBytes);
     }
 }

@@ -6,9 +6,11 @@ import io.sinkron.Refusal;
 import io.sinkron.ServiceKind;
 import io.sinkron.cluster.Setting;
 import io.sinkron.cluster.Settings;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.common.InvariantViolation;
 import io.sinkron.machine.cache.CacheAnswer;
 import io.sinkron.machine.queue.QueueReply;
+import io.sinkron.machine.queue.RequestRules;
 import io.sinkron.node.Input;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.node.StoreAnswer;
@@ -19,6 +21,7 @@ import io.sinkron.spi.StoreException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Calls the external stores for the node and returns their answers to the loop. */
@@ -92,6 +95,10 @@ final class StoreCalls {
                 queueStore().featureLevel(of.level());
                 level = of.level();
             }
+            Optional<Refusal> tooNew = tooNew(of);
+            if (tooNew.isPresent()) {
+                return CompletableFuture.completedFuture(tooNew.get());
+            }
             return queueStore().execute(of.queue(), of.epoch(), of.operations()).thenApply(QueueReply.Executed::new);
         } else if (request instanceof StoreRequest.Memory of) {
             MemoryStore store = memoryStore.orElseThrow();
@@ -107,6 +114,20 @@ final class StoreCalls {
             return memoryStore.orElseThrow().upkeep(of.step()).thenApply(usage -> usage);
         }
         throw new InvariantViolation("no rule for " + request);
+    }
+
+    /** A store of an earlier release would ignore the parts of an operation that it doesn't know. */
+    private Optional<Refusal> tooNew(StoreRequest.Queue request) {
+        int known = queueStore().highestLevel();
+        return known >= FeatureLevel.V3
+                ? Optional.empty()
+                : request.operations().stream()
+                        .flatMap(operation -> RequestRules.ofLevelThree(operation).stream())
+                        .findFirst()
+                        .map(name -> new Refusal.BadRequest(
+                                name,
+                                name + " needs a QueueStore whose highestLevel() is 3, and "
+                                        + queueStore().getClass().getName() + " has " + known));
     }
 
     private Answer answered(StoreRequest request, Answer answer) {

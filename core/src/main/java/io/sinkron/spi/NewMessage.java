@@ -2,6 +2,7 @@ package io.sinkron.spi;
 
 import io.sinkron.Bytes;
 import io.sinkron.common.Arguments;
+import io.sinkron.common.MessageBytes;
 import io.sinkron.queue.QueueSettings;
 import java.util.Collections;
 import java.util.Map;
@@ -58,6 +59,11 @@ public record NewMessage(
     /** {@return about how many bytes the message takes} The limits of requests count these. */
     public int sizeBytes() {
         return OVERHEAD_BYTES + body.size() + sizeBytes(headers);
+    }
+
+    /** {@return how much the message counts towards {@link QueueSettings#maxBytes}} */
+    public long countedBytes() {
+        return MessageBytes.of(body, headers, group);
     }
 
     static int sizeBytes(Map<String, String> headers) {

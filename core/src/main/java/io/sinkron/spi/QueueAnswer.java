@@ -421,11 +421,21 @@ public sealed interface QueueAnswer extends Answer {
      * The queue has no room for these messages: none was stored.
      *
      * @param maxLength the most messages that the queue may hold, see {@link QueueSettings#maxLength}; 0 if the store
-     *     is out of memory
+     *     is out of memory, or if the bytes are the cause
+     * @param maxBytes the queue's {@link QueueSettings#maxBytes} if the messages would exceed that; otherwise 0
      */
-    record QueueFull(long maxLength) implements QueueAnswer, Refusal {
+    record QueueFull(long maxLength, long maxBytes) implements QueueAnswer, Refusal {
         /** The answer of an external store that has no memory left for any queue. */
         public static final QueueFull OUT_OF_MEMORY = new QueueFull(0);
+
+        /**
+         * Creates a refusal for the number of messages.
+         *
+         * @param maxLength the most messages that the queue may hold
+         */
+        public QueueFull(long maxLength) {
+            this(maxLength, 0);
+        }
 
         @Override
         public String code() {
@@ -434,6 +444,9 @@ public sealed interface QueueAnswer extends Answer {
 
         @Override
         public String detail() {
+            if (maxBytes > 0) {
+                return "With these messages the queue would exceed its maxBytes of " + maxBytes;
+            }
             return maxLength == 0
                     ? "Redis, or the other store of the queues, is full (out of memory): consume or purge messages,"
                             + " shorten deduplication windows, or raise maxmemory"

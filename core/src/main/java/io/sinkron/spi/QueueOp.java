@@ -134,8 +134,11 @@ public sealed interface QueueOp {
      *     those that their consumer could not finish because it had to stop: ready at once, and not counted as failed
      * @param deadLetter whether they are dead at once
      * @param reason for the dead letter's header
+     * @param isPostponed whether their consumer has put them off: they count neither as delivered nor as failed, and never
+     *     die of it. Only for a store whose {@link QueueStore#highestLevel} is 3 or more
      */
-    record Nack(List<String> receipts, long delayMillis, boolean deadLetter, String reason) implements QueueOp {
+    record Nack(List<String> receipts, long delayMillis, boolean deadLetter, String reason, boolean isPostponed)
+            implements QueueOp {
         /**
          * Takes an immutable copy.
          *
@@ -143,9 +146,22 @@ public sealed interface QueueOp {
          * @param delayMillis 0 to 30 days
          * @param deadLetter whether they are dead at once
          * @param reason for the dead letter's header
+         * @param isPostponed whether their consumer has put them off
          */
         public Nack {
             receipts = List.copyOf(receipts);
+        }
+
+        /**
+         * Creates a nack that doesn't postpone.
+         *
+         * @param receipts of deliveries that are still open
+         * @param delayMillis 0 to 30 days
+         * @param deadLetter whether they are dead at once
+         * @param reason for the dead letter's header
+         */
+        public Nack(List<String> receipts, long delayMillis, boolean deadLetter, String reason) {
+            this(receipts, delayMillis, deadLetter, reason, false);
         }
     }
 

@@ -41,6 +41,16 @@ public interface QueueStore extends Adapter, AutoCloseable {
     default void featureLevel(int level) {}
 
     /**
+     * Returns the highest feature level whose operations this store knows. It gets no later ones: such calls are refused,
+     * and all others go on. Level 3 adds {@link QueueOp.Nack#isPostponed} and {@link io.sinkron.queue.QueueSettings#maxBytes}.
+     *
+     * @return 2 unless it is overridden
+     */
+    default int highestLevel() {
+        return 2;
+    }
+
+    /**
      * Does operations on one queue in their order, each one atomically; others' operations may come between them.
      *
      * @param queue its name, 1 to 512 bytes of UTF-8, without braces

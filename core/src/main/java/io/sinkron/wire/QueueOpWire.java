@@ -1,5 +1,6 @@
 package io.sinkron.wire;
 
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.queue.MessageState;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.MalformedMessageException;
@@ -47,8 +48,14 @@ public final class QueueOpWire {
     private static final int RECEIVE_RESERVING = 20;
     private static final int ACK_REPEATED = 21;
 
+    // From feature level 3 on.
+    private static final int POSTPONE = 22;
+
     /** Precedes a deduplication window in settings, from feature level 2 on. No visibility timeout has this value. */
     private static final int HAS_WINDOW = 0;
+
+    /** Precedes a bound of bytes at the start of settings, from feature level 3 on. No visibility timeout has this value. */
+    private static final int HAS_MAX_BYTES = 1;
 
     private static final int NOT_REMEMBERED = 0;
     private static final int BY_KEY = 1;
@@ -75,7 +82,7 @@ public final class QueueOpWire {
         } else if (op instanceof QueueOp.Ack o) {
             out.u8(o.isRepeated() ? ACK_REPEATED : ACK).list(o.receipts(), WireWriter::text);
         } else if (op instanceof QueueOp.Nack o) {
-            out.u8(NACK).list(o.receipts(), WireWriter::text);
+            out.u8(o.isPostponed() ? POSTPONE : NACK).list(o.receipts(), WireWriter::text);
             out.signed(o.delayMillis()).bool(o.deadLetter()).text(o.reason());
         } else if (op instanceof QueueOp.Extend o) {
             out.u8(EXTEND).list(o.receipts(), WireWriter::text);
@@ -130,7 +137,8 @@ public final class QueueOpWire {
             case RECEIVE_RESERVING -> readReceive(in, Kind.RESERVING);
             case RETURN_CONSUMER -> new QueueOp.ReturnConsumer(in.text());
             case ACK, ACK_REPEATED -> new QueueOp.Ack(in.list(1, WireReader::text), kind == ACK_REPEATED);
-            case NACK -> new QueueOp.Nack(in.list(1, WireReader::text), in.signed(), in.bool(), in.text());
+            case NACK, POSTPONE ->
+                new QueueOp.Nack(in.list(1, WireReader::text), in.signed(), in.bool(), in.text(), kind == POSTPONE);
             case EXTEND -> new QueueOp.Extend(in.list(1, WireReader::text), natural(in, "visibility"));
             case SWEEP -> new QueueOp.Sweep(in.varint32("limit"));
             case PEEK -> new QueueOp.Peek(state(in.u8(), in), readPlace(in), in.varint32("limit"));
@@ -253,8 +261,11 @@ public final class QueueOpWire {
         return Collections.unmodifiableMap(headers);
     }
 
-    /** Writes settings. With the default deduplication window they have the form of feature level 1. */
+    /** Writes settings. With the default deduplication window and no bound of bytes they have the form of feature level 1. */
     public static void writeSettings(WireWriter out, QueueSettings settings) {
+        if (settings.maxBytes() > 0 && out.knows(FeatureLevel.V3)) {
+            out.varint(HAS_MAX_BYTES).varint(settings.maxBytes());
+        }
         if (settings.deduplicationWindowMillis() != QueueSettings.DEFAULT.deduplicationWindowMillis()) {
             out.varint(HAS_WINDOW).varint(settings.deduplicationWindowMillis());
         }
@@ -265,6 +276,11 @@ public final class QueueOpWire {
     /** Reads settings written by {@link #writeSettings}. */
     public static QueueSettings readSettings(WireReader in) throws MalformedMessageException {
         long visibility = natural(in, "visibility");
+        long maxBytes = 0;
+        if (visibility == HAS_MAX_BYTES && in.knows(FeatureLevel.V3)) {
+            maxBytes = in.varint("max bytes", 1, QueueSettings.MAX_BYTES);
+            visibility = natural(in, "visibility");
+        }
         long window = QueueSettings.DEFAULT.deduplicationWindowMillis();
         if (visibility == HAS_WINDOW) {
             window = natural(in, "deduplication window");
@@ -278,7 +294,7 @@ public final class QueueOpWire {
         long maxLength = natural(in, "max length");
         long retention = natural(in, "retention");
         try {
-            return new QueueSettings(visibility, maxDeliveries, deadLetter, maxLength, retention, window);
+            return new QueueSettings(visibility, maxDeliveries, deadLetter, maxLength, retention, window, maxBytes);
         } catch (IllegalArgumentException e) {
             throw in.malformed(e.getMessage());
         }

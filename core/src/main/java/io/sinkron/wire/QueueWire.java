@@ -5,6 +5,7 @@ import static io.sinkron.wire.QueueOpWire.natural;
 import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.Refusal;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.queue.QueueMessage;
 import io.sinkron.machine.queue.QueueReply;
 import io.sinkron.machine.queue.QueueRequest;
@@ -271,6 +272,7 @@ public final class QueueWire {
         private static final int QUEUE_FULL = 83;
         private static final int IDEMPOTENCY_MISMATCH = 84;
         private static final int STATE_FULL = 85;
+        private static final int QUEUE_FULL_OF_BYTES = 86;
         private static final int REMEMBERED = 95;
 
         private QueueAnswerWire() {}
@@ -357,7 +359,7 @@ public final class QueueWire {
             } else if (answer instanceof QueueAnswer.NoSuchQueue a) {
                 out.u8(NO_SUCH_QUEUE).text(a.queue());
             } else if (answer instanceof QueueAnswer.QueueFull a) {
-                out.u8(QUEUE_FULL).varint(a.maxLength());
+                writeFull(out, a);
             } else if (answer instanceof QueueAnswer.IdempotencyMismatch a) {
                 out.u8(IDEMPOTENCY_MISMATCH).text(a.key());
             } else if (answer instanceof QueueAnswer.StateFull a) {
@@ -367,6 +369,17 @@ public final class QueueWire {
             } else {
                 throw new IllegalArgumentException(
                         "no encoding for " + answer.getClass().getName());
+            }
+        }
+
+        /** A client of release 0.2.0 gets the refusal for bytes that it knows, which has the same code. */
+        private static void writeFull(WireWriter out, QueueAnswer.QueueFull full) {
+            if (full.maxBytes() == 0) {
+                out.u8(QUEUE_FULL).varint(full.maxLength());
+            } else if (out.knows(FeatureLevel.V3)) {
+                out.u8(QUEUE_FULL_OF_BYTES).varint(full.maxLength()).varint(full.maxBytes());
+            } else {
+                out.u8(STATE_FULL).varint(full.maxBytes());
             }
         }
 
@@ -395,6 +408,8 @@ public final class QueueWire {
                 case STALE_EPOCH -> new QueueAnswer.StaleEpoch(natural(in, "epoch"));
                 case NO_SUCH_QUEUE -> new QueueAnswer.NoSuchQueue(in.text());
                 case QUEUE_FULL -> new QueueAnswer.QueueFull(natural(in, "max length"));
+                case QUEUE_FULL_OF_BYTES ->
+                    new QueueAnswer.QueueFull(natural(in, "max length"), in.varint("max bytes", 1, Long.MAX_VALUE));
                 case IDEMPOTENCY_MISMATCH -> new QueueAnswer.IdempotencyMismatch(in.text());
                 case STATE_FULL -> new QueueAnswer.StateFull(natural(in, "budget"));
                 default -> throw in.malformed("no answer of a queue has the type " + type);

@@ -73,6 +73,7 @@ class QueueWireProperties {
                     new QueueAnswer.Claimed(1),
                     new QueueAnswer.StaleEpoch(7),
                     new QueueAnswer.QueueFull(5),
+                    new QueueAnswer.QueueFull(0, 5_000),
                     new QueueAnswer.NoSuchQueue("ä"),
                     new QueueAnswer.IdempotencyMismatch("k")));
         }

@@ -124,7 +124,8 @@ final class PendingOperation {
         sent = all.subList(0, Math.min(most, all.size()));
         receipts = all.subList(sent.size(), all.size());
         if (operation instanceof QueueOp.Nack nack) {
-            operation = new QueueOp.Nack(sent, nack.delayMillis(), nack.deadLetter(), nack.reason());
+            operation =
+                    new QueueOp.Nack(sent, nack.delayMillis(), nack.deadLetter(), nack.reason(), nack.isPostponed());
         } else if (operation instanceof QueueOp.Extend extend) {
             operation = new QueueOp.Extend(sent, extend.visibilityMillis());
         } else if (operation instanceof QueueOp.ForgetMoves) {

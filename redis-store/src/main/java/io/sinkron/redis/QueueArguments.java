@@ -77,7 +77,10 @@ final class QueueArguments {
         } else if (op instanceof QueueOp.Ack ack) {
             code(ack.isRepeated() ? 'B' : 'A').named(ack.receipts(), MessageNames::parseReceipt);
         } else if (op instanceof QueueOp.Nack nack) {
-            code('N').number(nack.delayMillis()).flag(nack.deadLetter()).text(nack.reason());
+            code('N')
+                    .number(nack.delayMillis())
+                    .text(nack.isPostponed() ? "p" : nack.deadLetter() ? "d" : "")
+                    .text(nack.reason());
             named(nack.receipts(), MessageNames::parseReceipt);
         } else if (op instanceof QueueOp.Extend extend) {
             code('X').number(extend.visibilityMillis()).named(extend.receipts(), MessageNames::parseReceipt);
@@ -144,7 +147,8 @@ final class QueueArguments {
                 .number(settings.maxLength())
                 .number(settings.retentionMillis())
                 .optional(settings.deadLetter())
-                .number(settings.deduplicationWindowMillis());
+                .number(settings.deduplicationWindowMillis())
+                .number(settings.maxBytes());
     }
 
     private void enqueue(QueueOp.Enqueue op, int from) {

@@ -79,6 +79,7 @@ final class QueueReplies {
             case 'U' -> new QueueAnswer.Purged(number(reply, 1));
             case 'V' -> new QueueAnswer.Redriven(number(reply, 1), Long.parseLong(text(reply, 2)));
             case 'L' -> new QueueAnswer.Done();
+            case 'b' -> new QueueAnswer.QueueFull(0, number(reply, 1));
             case 'e' -> new QueueAnswer.StaleEpoch(Long.parseLong(text(reply, 1)));
             case 'f' -> new QueueAnswer.QueueFull(number(reply, 1));
             case 'o' -> QueueAnswer.QueueFull.OUT_OF_MEMORY;
@@ -363,7 +364,7 @@ final class QueueReplies {
         try {
             return bytes(reply, 0)[0] == 'u'
                     ? Optional.empty()
-                    : Optional.of(new QueueInfo(queue, Long.parseLong(text(reply, 16)), counted(reply)));
+                    : Optional.of(new QueueInfo(queue, Long.parseLong(text(reply, 17)), counted(reply)));
         } catch (RuntimeException e) {
             throw new MalformedMessageException("Redis answered the look at a queue with something else: " + e);
         }
@@ -386,7 +387,8 @@ final class QueueReplies {
                         optional(bytes(reply, 14)),
                         number(reply, 12),
                         number(reply, 13),
-                        number(reply, 15)));
+                        number(reply, 15),
+                        number(reply, 16)));
     }
 
     private List<QueueAnswer.Moves.Move> moves(List<?> shown, String deadLetterQueue, QueueAnswer before)

@@ -253,6 +253,11 @@ final class RedisQueueStore implements QueueStore {
     }
 
     @Override
+    public int highestLevel() {
+        return FeatureLevel.V3;
+    }
+
+    @Override
     public void featureLevel(int newLevel) {
         level = newLevel;
     }

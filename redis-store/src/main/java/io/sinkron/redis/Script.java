@@ -1,5 +1,6 @@
 package io.sinkron.redis;
 
+import io.sinkron.common.MessageBytes;
 import io.sinkron.machine.queue.QueueTable;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.NewMessage;
@@ -77,6 +78,7 @@ final class Script {
         return shared
                 + constant("SWEEP", QueueTable.RECEIVE_SWEEP_LIMIT)
                 + KEYED
+                + constant("UNSTORED_BYTES", MessageBytes.OVERHEAD - StoredMessage.FIXED_BYTES)
                 + read("queue-1-state.lua", "queue-2-plain.lua")
                 + "local function defineIndexed()\n"
                 + shared

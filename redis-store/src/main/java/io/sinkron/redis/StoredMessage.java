@@ -28,6 +28,9 @@ record StoredMessage(
     /** The most bytes of a plain message. */
     static final int PLAIN_BYTES = 4_096;
 
+    /** The bytes that every stored message has: the head with an id tag of 16 bytes, and the number of its headers. */
+    static final int FIXED_BYTES = 39;
+
     /** Whether a message needs one index at most: it has no delay, time to live, dedup id or group. */
     static boolean isSimple(NewMessage message) {
         return message.delayMillis() == 0

@@ -2,7 +2,7 @@
 -- ready, held, delayed, flight, moves, bucket-order, body and incoming; ARGV is the clock, '' for Redis' own. Changes nothing.
 
 local call = redis.call
-local meta = call('HMGET', KEYS[1], 'epoch', 'state', 'settings', 'window')
+local meta = call('HMGET', KEYS[1], 'epoch', 'state', 'settings', 'window', 'bytes')
 if not meta[3] then
   return { 'u' }
 end
@@ -40,5 +40,5 @@ local leaving = call('HLEN', KEYS[6])
 return {
   'T', call('ZCARD', KEYS[2]) + call('ZCARD', KEYS[3]) + runSize + coming, call('ZCARD', KEYS[4]) + postponed + leaving, leaving,
   call('ZCARD', KEYS[5]) + open, dead, enqueued, acked, age, paused, visibility, maxDeliveries, maxLength, retention, deadLetter,
-  meta[4] and struct.unpack('>I8', meta[4]) or 86400000, meta[1] or '0'
+  meta[4] and struct.unpack('>I8', meta[4]) or 86400000, meta[5] and struct.unpack('>I8', meta[5]) or 0, meta[1] or '0'
 }

@@ -84,10 +84,51 @@ local runFirst, runSize, open, openDue, isBare, opened -- see part 2
 local dead, paused, visibility, maxDeliveries, maxLength, retention, deadLetter, graveyard, incoming
 local hasChanged    -- whether one of these settings has
 
+-- The field `bytes` of META, while the queue has a bound of bytes: that bound, the bytes of its messages, and how far these are counted. Other queues don't
+-- pay for the count, so it begins with the bound: stage 1 counts the buckets from `from` on, stage 2 the moves behind that sequence, and 0 is done.
+local bytes = { FORMAT = '>I8I8BI8' }
+
+function bytes.load(saved)
+  bytes.saved, bytes.most, bytes.used, bytes.stage, bytes.from = saved, 0, 0, 0, 0
+  if saved then
+    bytes.most, bytes.used, bytes.stage, bytes.from = unpackStruct(bytes.FORMAT, saved)
+  end
+end
+
+function bytes.save()
+  local now = bytes.most > 0 and pack(bytes.FORMAT, bytes.most, math.max(0, bytes.used), bytes.stage, bytes.from)
+  if now and now ~= bytes.saved then
+    write('HSET', META, 'bytes', now)
+  elseif bytes.saved and not now then
+    write('HDEL', META, 'bytes')
+  end
+end
+
+function bytes.countAnew(stage)
+  bytes.used, bytes.stage, bytes.from = 0, bytes.most > 0 and stage or 0, 0
+end
+
+-- Returns how much a message counts, by its length as it is stored; 0 stands for none. Script.java defines UNSTORED_BYTES.
+function bytes.of(length)
+  return length > 0 and length + UNSTORED_BYTES or 0
+end
+
+function bytes.add(length, sign)
+  bytes.used = bytes.used + sign * bytes.of(length)
+end
+
+-- To be called before a message is removed.
+function bytes.removing(key)
+  if bytes.most > 0 then
+    bytes.add(call('HSTRLEN', PREFIX .. 'body', key), -1)
+  end
+end
+
 local function forget()
   exists, mark, sequence, acked, inNewest, runFirst, runSize, open, openDue, isBare, firstClean = false, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0
   dead, paused, visibility, maxDeliveries, maxLength, retention, deadLetter, graveyard, incoming = 0, false, 30000, 16, 0, 0, '', '', ''
   dedup.window, dedup.forgotten = DAY, 0
+  bytes.load(false)
 end
 
 -- Sets the deduplication window of a queue that exists.
@@ -180,14 +221,14 @@ local function keepAbsent()
   if level >= 2 then
     saveFence()
   else
-    write('HDEL', META, 'window')
+    write('HDEL', META, 'window', 'bytes')
   end
 end
 
 -- Reads the state of a queue. Returns an error text if the call must be refused.
 local function begin()
   PREFIX, hasChanged, buckets, opened = sub(META, 1, -5), false, nil, nil
-  stored = call('HMGET', META, 'epoch', 'caller', 'state', 'settings', 'window', 'exists')
+  stored = call('HMGET', META, 'epoch', 'caller', 'state', 'settings', 'window', 'exists', 'bytes')
   epoch = stored[1] or '0'
   if stored[4] then
     exists = true
@@ -196,6 +237,7 @@ local function begin()
     mark, sequence, acked, inNewest, runFirst, runSize, open, openDue, isBare, firstClean = unpackStruct(STATE, state)
     paused, dead, visibility, maxDeliveries, maxLength, retention, deadLetter, graveyard, incoming = unpackStruct(SETTINGS, stored[4])
     paused, fenceCaller = paused == 1, nil
+    bytes.load(stored[7])
     dedup.window, dedup.forgotten = DAY, 0
     if stored[5] then
       dedup.window, dedup.forgotten = unpackStruct(WINDOW, stored[5])
@@ -224,6 +266,7 @@ local function saveMeta()
     end
     return
   end
+  bytes.save()
   local state = pack(STATE, mark, sequence, acked, inNewest, runFirst, runSize, open, openDue, isBare, firstClean)
   if exists and stored[4] and not hasChanged and epoch == stored[1] and me == stored[2] then -- nearly always
     if opened or state ~= stored[3] then

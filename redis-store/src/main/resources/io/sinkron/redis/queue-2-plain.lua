@@ -99,7 +99,7 @@ local function plainEnqueues()
 end
 
 function PLAIN.E(now)
-  if isFull or retention > 0 then
+  if isFull or retention > 0 or bytes.most > 0 then
     return false
   end
   local behind, total, keys, keyed = plainEnqueues()
@@ -247,11 +247,12 @@ end
 local function acknowledged(key)
   open, acked, spent = open - 1, acked + 1, spent + 0.5
   count(tonumber(key, 16), -1)
+  bytes.removing(key)
   return key
 end
 
 function PLAIN.A()
-  if open == 0 then
+  if open == 0 or bytes.stage > 0 then
     return false
   end
   saveOpened()

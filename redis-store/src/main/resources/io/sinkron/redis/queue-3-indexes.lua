@@ -336,6 +336,7 @@ end
 
 local function remove(k, m, state)
   leave(k, m, state)
+  bytes.removing(k)
   write('HDEL', BODY, k)
   write('HDEL', DELIVERIES, k)
   count(tonumber(k, 16), -1)
@@ -449,4 +450,5 @@ end
 local function clearContents()
   write('UNLINK', BODY, DELIVERIES, READY, HELD, DELAYED, FLIGHT, EXPIRY, MEMBERS, GROUPS, CONSUMERS, BUCKETS, BUCKET_ORDER)
   buckets, groups, firsts, inNewest, runSize = nil, {}, {}, 0, 0
+  bytes.countAnew(2)
 end

@@ -52,6 +52,7 @@ local function finish(k, m, now, delay, isDead, reason, keptClaim)
   remove(k, m, 'F')
   if message then
     local cause = isDead and 'rejected' or hasFailed and 'max-deliveries' or 'consumers-lost'
+    bytes.add(#message, 1)
     addMoves({ k, message }, '', reason ~= '' and reason or cause)
   end
 end
@@ -309,6 +310,7 @@ local function ack(receipts, isRepeated)
       seen[k], acked = true, acked + 1
       if group == '' then
         gone[#gone + 1] = k
+        bytes.removing(k)
         count(tonumber(k, 16), -1)
         if consumer ~= '' then
           consumers[#consumers + 1] = prefixOf(consumer) .. k
@@ -356,18 +358,19 @@ local function eachValid(receipts, now, act)
   return table.concat(mask)
 end
 
-local function nack(delay, isDead, reason, receipts, now)
+-- The kind is 'p' for postponed deliveries, 'd' for dead letters, else ''.
+local function nack(delay, kind, reason, receipts, now)
   local mask = eachValid(receipts, now, function(k, m)
     endedWithoutAck(tonumber(k, 16))
     m.isReserved, m.isMarked = false, m.isMarked and delay == -1
-    if delay == -1 then
+    if delay == -1 or kind == 'p' then
       m.deliveries = max(0, m.deliveries - 1)
-      giveBack(k, m, now, 0, '')
+      giveBack(k, m, now, delay, '')
     elseif delay == -2 then
       finish(k, m, now, 0, false, '', '')
     else
       m.failures = m.failures + 1
-      finish(k, m, now, delay, isDead, reason, '')
+      finish(k, m, now, delay, kind == 'd', reason, '')
     end
   end)
   return { 'N', mask, hasMoves() }
@@ -451,8 +454,8 @@ READ.B = function()
 end
 
 READ.N = function()
-  local delay, isDead, reason, receipts = number(), argument() == '1', argument(), list()
-  return function(now) return nack(delay, isDead, reason, receipts, now) end
+  local delay, kind, reason, receipts = number(), argument(), argument(), list()
+  return function(now) return nack(delay, kind, reason, receipts, now) end
 end
 
 READ.X = function()

@@ -55,6 +55,7 @@ local function place(coming, tags, now, retained)
     local life = (ttl == 0 or retained ~= 0 and retained < ttl) and retained or ttl
     local expires = life == 0 and 0 or now + life
     bodies = plus(bodies, k, pack('>BI8I8B', priority, now, expires, #tag) .. tag .. sub(m, at))
+    bytes.add(#bodies[#bodies], 1)
     local number = tonumber(k, 16)
     count(number, 1)
     if delay > 0 then
@@ -173,8 +174,22 @@ local function numbered(request, ids, stored, behind, coming)
   return behind, table.concat(items)
 end
 
-local function isTooLong(more)
-  return maxLength > 0 and call('HLEN', BODY) + call('HLEN', MOVES) + more > maxLength
+-- Returns how much messages will count once they are stored, 0 without a bound: keys and messages in turn.
+local function bytesOf(coming, tag)
+  local sum = 0
+  for i = 2, bytes.most > 0 and #coming or 0, 2 do
+    local _, _, _, _, rest = unpackStruct(NEW, coming[i])
+    sum = sum + bytes.of(18 + #tag + #coming[i] - rest + 1) -- place() writes 18 bytes and the tag before the rest
+  end
+  return sum
+end
+
+-- Returns the refusal of so many more messages and bytes; false if they fit.
+local function refusalOf(more, moreBytes)
+  if maxLength > 0 and call('HLEN', BODY) + call('HLEN', MOVES) + more > maxLength then
+    return { 'f', maxLength }
+  end
+  return bytes.most > 0 and bytes.used + moreBytes > bytes.most and { 'b', bytes.most }
 end
 
 -- Decides on one enqueue, and adds what it stores to the messages that come, and to the requests that are remembered.
@@ -185,11 +200,12 @@ local function enqueue(request, known, coming, tags, now)
   end
   local size, ids, stored = #coming, dedupsOf(request, now)
   local behind, items = numbered(request, ids, stored, sequence, coming)
-  if behind > sequence and isTooLong(#coming / 2) then
+  refusal = behind > sequence and refusalOf(#coming / 2, bytesOf(coming, request.tag))
+  if refusal then
     for i = #coming, size + 1, -1 do
       coming[i] = nil
     end
-    return { 'f', maxLength }
+    return refusal
   end
   for i = size + 1, #coming, 2 do
     tags[coming[i]] = request.tag
@@ -233,7 +249,7 @@ local function enqueueAll(requests, now)
 end
 
 -- STAGED has the dedup ids of the parts so far, and 'parts': how many messages they had, the queue's sequence, how many messages are new, how many of
--- those are delayed, the id tag, the answer's items.
+-- those are delayed, the id tag, the answer's items. With a bound of bytes, 'bytes' has those of the new messages.
 local PARTS = '>I4I8I4I4Bc0'
 
 -- Returns how many messages of the earlier parts are new, how many of those are delayed, and the items.
@@ -273,6 +289,7 @@ local function enqueuePart(request, offset, isLast, now)
   end
   writeAll('LPUSH', INCOMING, coming)
   fresh, items, offset = behind - sequence, earlier .. items, offset + #request.messages
+  local freshBytes = bytes.most > 0 and write('HINCRBY', STAGED, 'bytes', text(bytesOf(coming, request.tag))) or 0
   if not isLast then
     staged[#staged + 1], staged[#staged + 2] = 'parts', pack(PARTS, offset, sequence, fresh, delayed, #request.tag, request.tag) .. items
     writeAll('HSET', STAGED, staged)
@@ -281,9 +298,10 @@ local function enqueuePart(request, offset, isLast, now)
     return { 'L', offset }
   end
   write('UNLINK', STAGED)
-  if fresh > 0 and isTooLong(fresh) then
+  refusal = fresh > 0 and refusalOf(fresh, freshBytes)
+  if refusal then
     write('UNLINK', INCOMING)
-    return { 'f', maxLength }
+    return refusal
   end
   exists, mark, sequence = true, now, behind
   if fresh > 0 then
@@ -303,9 +321,14 @@ local function settle(names)
 end
 
 READ.S = function()
-  local v, d, l, r, q, window = number(), number(), number(), number(), argument(), number()
+  local v, d, l, r, q, window, most = number(), number(), number(), number(), argument(), number(), number()
   return function(now)
     dedup.configure(window, now)
+    local wasBounded = bytes.most > 0
+    bytes.most = most
+    if most == 0 or not wasBounded then
+      bytes.countAnew(1)
+    end
     exists, hasChanged, mark = true, true, now
     visibility, maxDeliveries, maxLength, retention, deadLetter = v, d, l, r, q
     graveyard = q ~= '' and q or graveyard

@@ -96,6 +96,42 @@ local function peek(state, rank, number, limit)
   return { 'P', shown, moving, (hasMore or rest >= 0) and 1 or 0 }
 end
 
+local function countNextBucket()
+  saveBuckets()
+  local bucket = call('ZRANGEBYLEX', BUCKET_ORDER, format('[%010x', bytes.from), '+', 'LIMIT', 0, 1)[1]
+    or inNewest > 0 and bytes.from <= newest and format('%010x', newest)
+  for i = 0, bucket and BUCKET - 1 or -1 do
+    bytes.add(call('HSTRLEN', BODY, bucket .. format('%02x', i)), 1)
+  end
+  bytes.stage, bytes.from = bucket and 1 or 2, bucket and tonumber(bucket, 16) + 1 or 0
+end
+
+local function countNextMove()
+  local k = call('ZRANGEBYSCORE', MOVE_ORDER, '(' .. text(bytes.from), '+inf', 'LIMIT', 0, 1)[1]
+  local move = k and weighed(call('HGET', MOVES, k))
+  if move then
+    local _, _, message = unpackStruct('>I4c0I4c0', move)
+    bytes.add(#move - message + 1, 1)
+  end
+  bytes.stage, bytes.from = k and 2 or 0, k and tonumber(k, 16) or 0
+end
+
+-- Counts the bytes of the stored messages, as far as the budget allows; whether that is done, and something of the budget is left. No operation begins before.
+local function countBytes()
+  local steps = 0
+  while bytes.stage > 0 do
+    if isSpent(steps) then
+      return false
+    elseif bytes.stage == 1 then
+      countNextBucket()
+    else
+      countNextMove()
+    end
+    steps = steps + 1
+  end
+  return spent < budget / 2
+end
+
 local function stats(now)
   local k, age = oldest(), 0
   if k then
@@ -105,7 +141,7 @@ local function stats(now)
   local leaving = call('HLEN', MOVES)
   return {
     'T', call('ZCARD', READY) + call('ZCARD', HELD) + runSize, call('ZCARD', DELAYED) + leaving, leaving, call('ZCARD', FLIGHT), dead, sequence,
-    acked, age, paused and 1 or 0, visibility, maxDeliveries, maxLength, retention, deadLetter, dedup.window
+    acked, age, paused and 1 or 0, visibility, maxDeliveries, maxLength, retention, deadLetter, dedup.window, bytes.most
   }
 end
 
@@ -240,6 +276,7 @@ local function forgetMoves(ids)
       local to, _, at = unpackStruct('>I4c0I4c0', move)
       local _, _, _, tag = unpackStruct(MESSAGE, move, at)
       if tag == sub(ids[i], 13) then
+        bytes.add(#move - at + 1, -1)
         write('HDEL', MOVES, k)
         write('ZREM', MOVE_ORDER, k)
         write('ZREM', MOVE_LANES, laneOf(to) .. k)

@@ -44,7 +44,7 @@ local function operate(now)
   end
   saveOpened()
   isBare = 0
-  if incoming ~= '' and not placeIncoming() then
+  if incoming ~= '' and not placeIncoming() or bytes.stage > 0 and not countBytes() then
     return false
   end
   if code == 'E' or code == 'L' or code == 'S' then

@@ -52,12 +52,20 @@ final class RandomOperations {
         };
     }
 
-    /** Returns the operation of a number. From feature level 2 on, most settings have a deduplication window. */
+    /** Returns the operation of a number. From feature level 2 on, most settings have a deduplication window, and from level 3 on a bound of bytes. */
     QueueOp operation(int number, int level) {
         QueueOp operation = operation(number);
         if (level >= FeatureLevel.V2 && operation instanceof QueueOp.Configure configure) {
             long window = List.of(1_000L, 2_500L, DAY, 2 * DAY).get(number % 4);
-            return new QueueOp.Configure(configure.settings().deduplicationWindow(Duration.ofMillis(window)));
+            long bytes = level < FeatureLevel.V3
+                    ? 0
+                    : List.of(0L, 1_500L, 3_000L, 9_000L, 70_000L).get(number % 5);
+            return new QueueOp.Configure(configure
+                    .settings()
+                    .deduplicationWindow(Duration.ofMillis(window))
+                    .maxBytes(bytes));
+        } else if (level >= FeatureLevel.V3 && number % 3 == 0 && operation instanceof QueueOp.Nack nack) {
+            return new QueueOp.Nack(nack.receipts(), Math.max(0, nack.delayMillis()), false, "", true);
         }
         return operation;
     }

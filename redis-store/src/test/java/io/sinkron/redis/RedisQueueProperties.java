@@ -74,7 +74,7 @@ class RedisQueueProperties {
             @ForAll @IntRange(min = 1, max = 12) int batchSize,
             @ForAll boolean isMostlyPlain)
             throws Exception {
-        compare(whole, FeatureLevel.V2, numbers, batchSize, new RandomOperations(isMostlyPlain));
+        compare(whole, FeatureLevel.V3, numbers, batchSize, new RandomOperations(isMostlyPlain));
     }
 
     @Property(tries = 80, seed = "1")
@@ -92,7 +92,7 @@ class RedisQueueProperties {
             @ForAll @IntRange(min = 1, max = 12) int batchSize,
             @ForAll boolean isMostlyPlain)
             throws Exception {
-        compare(parts, FeatureLevel.V2, numbers, batchSize, new RandomOperations(isMostlyPlain));
+        compare(parts, FeatureLevel.V3, numbers, batchSize, new RandomOperations(isMostlyPlain));
     }
 
     private static void compare(

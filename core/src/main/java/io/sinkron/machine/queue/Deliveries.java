@@ -241,9 +241,9 @@ final class Deliveries {
             returned++;
             endedWithoutAck(message.sequence);
             contents.mark(message, false, message.isMarked && op.delayMillis() == UNDELIVERED);
-            if (op.delayMillis() == UNDELIVERED) {
+            if (op.delayMillis() == UNDELIVERED || op.isPostponed()) {
                 contents.countDelivery(message, -1);
-                giveBack(message, now, 0, "");
+                giveBack(message, now, op.delayMillis(), "");
             } else if (op.delayMillis() == INTERRUPTED) {
                 end(message, now, 0, false, "", "");
             } else {

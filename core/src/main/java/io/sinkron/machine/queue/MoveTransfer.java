@@ -90,6 +90,17 @@ final class MoveTransfer {
         return isEnd ? send() : chain.size() < MAX_CHAIN ? look(next.get()) : Optional.empty();
     }
 
+    /**
+     * Takes the target's refusal. Returns an enqueue of half as many messages if they had too many bytes, since a
+     * description doesn't tell how many are free; empty if no message may move now.
+     */
+    Optional<InternalRequest> refused(Answer answer) {
+        room = sent.size() / 2;
+        return room > 0 && answer instanceof QueueAnswer.QueueFull full && full.maxBytes() > 0
+                ? send()
+                : Optional.empty();
+    }
+
     private static long roomOf(QueueAnswer.Counted counted) {
         long maxLength = counted.settings().maxLength();
         return maxLength == 0 ? Long.MAX_VALUE : maxLength - counted.ready() - counted.delayed() - counted.inFlight();

@@ -309,6 +309,13 @@ public final class QueueBroker {
             complete(call, FeatureLevel.tooLow("deduplicationWindow", FeatureLevel.V2, level));
             return;
         }
+        Optional<String> tooNew = level < FeatureLevel.V3 && call.request instanceof QueueRequest.Operate operate
+                ? RequestRules.ofLevelThree(operate.operation())
+                : Optional.empty();
+        if (tooNew.isPresent()) {
+            complete(call, FeatureLevel.tooLow(tooNew.get(), FeatureLevel.V3, level));
+            return;
+        }
         NodeId ownerId = ring.owner(call.queue);
         if (ownerId.equals(self)) {
             call.stage = OpenCall.Stage.LOCAL;

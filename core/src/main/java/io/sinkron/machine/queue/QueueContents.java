@@ -6,6 +6,7 @@ import static io.sinkron.queue.MessageState.READY;
 
 import io.sinkron.Bytes;
 import io.sinkron.common.HeapSize;
+import io.sinkron.common.MessageBytes;
 import io.sinkron.machine.image.ImageList;
 import io.sinkron.machine.image.ImageList.ImageElement;
 import io.sinkron.queue.MessageState;
@@ -68,6 +69,12 @@ final class QueueContents {
     }
 
     private long bytes;
+    private long countedBytes;
+
+    /** Returns how much the messages count towards the queue's bound of bytes. */
+    long countedBytes() {
+        return countedBytes;
+    }
 
     int size() {
         return byId.size();
@@ -189,6 +196,7 @@ final class QueueContents {
         byId.put(message.id, message);
         hasGrown |= byId.size() > MAX_KEPT_CAPACITY;
         bytes += message.bytes;
+        countedBytes += message.countedBytes();
         Group group = null;
         if (message.group.isPresent()) {
             group = groups.computeIfAbsent(message.group.get(), name -> new Group());
@@ -233,6 +241,7 @@ final class QueueContents {
         byId.remove(message.id);
         inOrder.remove(message);
         bytes -= message.bytes;
+        countedBytes -= message.countedBytes();
         if (group != null) {
             group.members.remove(message);
             if (group.members.isEmpty()) {
@@ -262,6 +271,7 @@ final class QueueContents {
         groups.clear();
         inOrder.clear();
         bytes = 0;
+        countedBytes = 0;
         offered.clear();
         heldBack.clear();
         delayed.clear();
@@ -509,6 +519,10 @@ final class QueueContents {
             return new Place(state == MessageState.READY ? MAX_PRIORITY - priority : dueMillis, sequence);
         }
 
+        long countedBytes() {
+            return MessageBytes.of(body, headers, group);
+        }
+
         boolean isExpired(long now) {
             return now >= expiresMillis;
         }
@@ -611,6 +625,7 @@ final class QueueContents {
         private final TreeMap<Long, MovingMessage> bySequence = new TreeMap<>();
         private final TreeMap<Bytes, TreeMap<Long, MovingMessage>> lanes = new TreeMap<>(LANES);
         private long bytes;
+        private long countedBytes;
 
         /** @param forImages an empty list for the messages, in any order */
         MovingMessages(String queue, ImageList<MovingMessage> forImages) {
@@ -639,6 +654,11 @@ final class QueueContents {
             return bytes;
         }
 
+        /** Returns how much the messages count towards the queue's bound of bytes. */
+        long countedBytes() {
+            return countedBytes;
+        }
+
         boolean isEmpty() {
             return bySequence.isEmpty();
         }
@@ -662,6 +682,7 @@ final class QueueContents {
             forImages.add(movingMessage);
             bySequence.put(message.sequence, movingMessage);
             bytes += movingMessage.bytes();
+            countedBytes += message.countedBytes();
             lanes.computeIfAbsent(laneOf(movingMessage), lane -> new TreeMap<>())
                     .put(message.sequence, movingMessage);
         }
@@ -677,6 +698,7 @@ final class QueueContents {
                     forImages.remove(movingMessage);
                     bySequence.remove(movingMessage.message.sequence);
                     bytes -= movingMessage.bytes();
+                    countedBytes -= movingMessage.message.countedBytes();
                     TreeMap<Long, MovingMessage> lane = lanes.get(laneOf(movingMessage));
                     lane.remove(movingMessage.message.sequence);
                     if (lane.isEmpty()) {
@@ -700,6 +722,7 @@ final class QueueContents {
             forImages.clear();
             bySequence.clear();
             bytes = 0;
+            countedBytes = 0;
             lanes.clear();
         }
 

@@ -534,8 +534,9 @@ final class QueueOwner {
         if (answer instanceof QueueAnswer.Enqueued) {
             queue.arrived = transfer.sent();
             queue.hasMoved = true;
-        } else if (transfer.sent().isEmpty()) {
-            Optional<InternalRequest> next = transfer.looked(answer);
+        } else {
+            Optional<InternalRequest> next =
+                    transfer.sent().isEmpty() ? transfer.looked(answer) : transfer.refused(answer);
             if (next.isPresent()) {
                 state.send(next.get());
                 return;

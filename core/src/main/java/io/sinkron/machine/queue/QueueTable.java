@@ -103,6 +103,9 @@ import java.util.Set;
  * reached a consumer. It lowers the delivery count by one and never makes a dead letter: the message becomes ready, or
  * is removed if it has expired.
  *
+ * <p><b>Postponed.</b> A {@code Nack} that postpones lowers the delivery count by one as well, and never makes a dead
+ * letter. The message is delayed until now + delay, or removed if it has expired.
+ *
  * <p><b>Interrupted.</b> A {@code Nack} with the delay {@link #INTERRUPTED} (-2) reports that the consumer had to stop
  * while it processed the message. The delivery ends as with a lost consumer.
  *
@@ -144,7 +147,8 @@ import java.util.Set;
  *       is gone. Its item names the first message and is marked as deduplicated. An id that has once left the window
  *       stays forgotten. The window of a moved message's id is always 24 h.
  *   <li>If there are other messages, and ready + delayed + in flight would exceed a {@code maxLength} other than 0, it
- *       answers {@code QueueFull} and changes nothing.
+ *       answers {@code QueueFull} and changes nothing. So it does if the {@link NewMessage#countedBytes} of all of them
+ *       would exceed a {@code maxBytes} other than 0. A moving message counts as it was sent.
  *   <li>If there are other messages, and the replicated state has reached its budget, it answers {@code StateFull} and
  *       changes nothing. So does a {@code Configure} that would create the queue. {@link QueueTables} exempts moves.
  *   <li>It stores the other messages.
@@ -510,9 +514,14 @@ public final class QueueTable extends ImageElement<QueueTable> {
             return first;
         }
         long maxLength = deliveries.settings().maxLength();
-        int fresh = maxLength > 0 || fullAt > 0 ? countFresh(op.messages(), now) : 0;
+        long maxBytes = deliveries.settings().maxBytes();
+        List<NewMessage> others = maxLength > 0 || maxBytes > 0 || fullAt > 0 ? fresh(op.messages(), now) : List.of();
+        int fresh = others.size();
         if (fresh > 0 && maxLength > 0 && contents.size() + moving.size() + (long) fresh > maxLength) {
             return new QueueAnswer.QueueFull(maxLength);
+        }
+        if (fresh > 0 && maxBytes > 0 && countedBytesWith(others) > maxBytes) {
+            return new QueueAnswer.QueueFull(0, maxBytes);
         }
         // planted: budget-02.1
         if (fresh > 0 && fullAt > 0) {
@@ -530,15 +539,20 @@ public final class QueueTable extends ImageElement<QueueTable> {
         return answer;
     }
 
-    private int countFresh(List<NewMessage> messages, long now) {
+    private long countedBytesWith(List<NewMessage> more) {
+        return contents.countedBytes()
+                + moving.countedBytes()
+                + more.stream().mapToLong(NewMessage::countedBytes).sum();
+    }
+
+    /** Returns the messages that no deduplication id keeps out. */
+    private List<NewMessage> fresh(List<NewMessage> messages, long now) {
         Set<String> within = new HashSet<>();
-        int fresh = 0;
+        List<NewMessage> fresh = new ArrayList<>(messages.size());
         for (NewMessage message : messages) {
-            if (message.dedupId().isEmpty()) {
-                fresh++;
-            } else {
-                String dedupId = message.dedupId().get();
-                fresh += memory.messageOf(dedupId, now) == null && within.add(dedupId) ? 1 : 0;
+            Optional<String> dedupId = message.dedupId();
+            if (dedupId.isEmpty() || memory.messageOf(dedupId.get(), now) == null && within.add(dedupId.get())) {
+                fresh.add(message);
             }
         }
         return fresh;

@@ -11,6 +11,7 @@ import io.sinkron.spi.QueueOp;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Checks requests, and tells whether they are repeatable and how long they are. Pure. */
 public final class RequestRules {
@@ -86,7 +87,11 @@ public final class RequestRules {
             refusal = refusal != null ? refusal : length("reason", nack.reason(), 0, MAX_REASON_BYTES);
             return refusal != null
                     ? refusal
-                    : range("delayMillis", nack.delayMillis(), QueueTable.INTERRUPTED, QueueSettings.MAX_DELAY_MILLIS);
+                    : range(
+                            "delayMillis",
+                            nack.delayMillis(),
+                            nack.isPostponed() ? 0 : QueueTable.INTERRUPTED,
+                            QueueSettings.MAX_DELAY_MILLIS);
         } else if (op instanceof QueueOp.Extend extend) {
             Refusal refusal = receipts(extend.receipts());
             return refusal != null ? refusal : visibility(extend.visibilityMillis());
@@ -159,6 +164,16 @@ public final class RequestRules {
             }
         }
         return refusal;
+    }
+
+    /** Returns the name of the call or setting by which an operation needs feature level 3; empty if it doesn't. */
+    public static Optional<String> ofLevelThree(QueueOp op) {
+        if (op instanceof QueueOp.Nack nack && nack.isPostponed()) {
+            return Optional.of("postpone");
+        }
+        return op instanceof QueueOp.Configure configure && configure.settings().maxBytes() > 0
+                ? Optional.of("maxBytes")
+                : Optional.empty();
     }
 
     /** Whether a message that has so many headers can take this one, too. */

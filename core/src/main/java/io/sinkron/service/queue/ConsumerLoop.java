@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -380,17 +381,15 @@ final class ConsumerLoop<T> implements QueueConsumer {
     /** Starts as many threads as there is work for. */
     private void startThreads(long now) {
         while (threads.size() < Math.min(options.concurrency(), busyThreads + waiting.size())) {
-            Thread thread;
+            Thread thread = newThread();
             try {
-                thread = newThread();
                 thread.start();
-            } catch (OutOfMemoryError | RuntimeException none) {
+            } catch (OutOfMemoryError none) {
                 LOG.warn(
-                        "No thread for the consumer of queue '{}'; {} of {} run: {}",
+                        "No thread for the consumer of queue '{}'; {} of {} run",
                         queue,
                         threads.size(),
-                        options.concurrency(),
-                        none.toString());
+                        options.concurrency());
                 pausedUntilNanos = now + (FIRST_PAUSE_NANOS << MOST_DOUBLINGS);
                 return;
             }
@@ -400,15 +399,34 @@ final class ConsumerLoop<T> implements QueueConsumer {
     }
 
     private Thread newThread() {
-        if (options.threads().isPresent()) {
-            Thread thread = Objects.requireNonNull(
-                    options.threads().get().newThread(this::handleAll), "the thread factory returned null");
-            thread.setContextClassLoader(subscribersLoader);
-            return thread;
-        }
-        Thread thread = platform.thread("sinkron-consumer-" + queue + "-" + (startedThreads + 1), this::handleAll);
+        Runnable code = () -> options.threads().ifPresentOrElse(this::handOver, this::handleAll);
+        Thread thread = platform.thread("sinkron-consumer-" + queue + "-" + (startedThreads + 1), code);
         Platform.preferLoader(thread, subscribersLoader);
         return thread;
+    }
+
+    /** Lets a thread of the application's factory take the calling thread's place. The factory is code of the application. */
+    private void handOver(ThreadFactory factory) {
+        Thread own = Thread.currentThread();
+        Thread successor = own;
+        try {
+            successor = Objects.requireNonNull(factory.newThread(this::handleAll), "the factory returned null");
+            successor.setContextClassLoader(own.getContextClassLoader());
+            replace(own, successor);
+            successor.start();
+        } catch (RuntimeException | Error none) {
+            LOG.warn(
+                    "The thread factory of the consumer of queue '{}' has failed; a thread of the node steps in",
+                    queue,
+                    none);
+            replace(successor, own);
+            handleAll();
+        }
+    }
+
+    private synchronized void replace(Thread former, Thread next) {
+        threads.remove(former);
+        threads.add(next);
     }
 
     /** A message that a thread has taken. */

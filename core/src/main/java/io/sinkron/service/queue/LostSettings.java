@@ -16,6 +16,7 @@ final class LostSettings {
             Map.entry("deadLetterQueue", settings -> settings.deadLetter().orElse("")),
             Map.entry("maxDeliveries", QueueSettings::maxDeliveries),
             Map.entry("maxLength", QueueSettings::maxLength),
+            Map.entry("maxBytes", QueueSettings::maxBytes),
             Map.entry("visibilityTimeoutMillis", QueueSettings::visibilityTimeoutMillis),
             Map.entry("retentionMillis", QueueSettings::retentionMillis),
             Map.entry("deduplicationWindowMillis", QueueSettings::deduplicationWindowMillis));

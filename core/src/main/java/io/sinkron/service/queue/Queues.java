@@ -334,6 +334,18 @@ public final class Queues implements QueueService, ClientQueues {
                 .thenApply(Queues::settled));
     }
 
+    @Override
+    public CompletableFuture<Settled> postponeAsync(
+            String queue, List<String> receipts, Duration delay, CallOptions options) {
+        return Calls.checked(() -> operate(queue, postponement(receipts, delay), options, Returned.class)
+                .thenApply(Queues::settled));
+    }
+
+    static QueueOp postponement(List<String> receipts, Duration delay) {
+        return new QueueOp.Nack(
+                receipts, Arguments.millis("delay", delay, 0, QueueSettings.MAX_DELAY_MILLIS), false, "", true);
+    }
+
     /** Checks the arguments of a nack, and cuts its reason. */
     static QueueOp nack(List<String> receipts, Duration delay, boolean deadLetter, String reason) {
         long millis = Arguments.millis("delay", delay, 0, QueueSettings.MAX_DELAY_MILLIS);

@@ -148,6 +148,11 @@ final class ReceivedMessage<T> implements Delivery<T> {
     }
 
     @Override
+    public CompletableFuture<Boolean> postponeAsync(Duration delay) {
+        return settle(() -> Queues.postponement(List.of(receipt()), delay));
+    }
+
+    @Override
     public CompletableFuture<Boolean> rejectAsync(String reason) {
         return settle(() -> Queues.nack(List.of(receipt()), Duration.ZERO, true, reason));
     }
@@ -195,6 +200,11 @@ final class ReceivedMessage<T> implements Delivery<T> {
     @Override
     public boolean retry(Duration delay) {
         return Blocking.join(() -> retryAsync(delay));
+    }
+
+    @Override
+    public boolean postpone(Duration delay) {
+        return Blocking.join(() -> postponeAsync(delay));
     }
 
     @Override

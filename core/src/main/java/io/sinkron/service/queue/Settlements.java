@@ -1,5 +1,6 @@
 package io.sinkron.service.queue;
 
+import io.sinkron.BadRequestException;
 import io.sinkron.IndeterminateException;
 import io.sinkron.SinkronException;
 import io.sinkron.machine.queue.QueueTable;
@@ -135,6 +136,11 @@ final class Settlements {
                 if (error == null && !isTaken && call.isFirst()) {
                     warn(one, STALE);
                 }
+                finish(one, () -> {});
+            } else if (Failures.cause(error) instanceof BadRequestException refused) {
+                // The cluster or its store doesn't know the call, so a repetition would leave the message hidden.
+                LOG.warn("The handler could not settle {}; the delivery fails: {}", message, refused.getMessage());
+                retry(message, refused.toString());
                 finish(one, () -> {});
             } else {
                 LOG.warn(

@@ -325,15 +325,24 @@ final class NaiveQueue {
             }
         }
         long duplicates = 0;
+        long bytes = entries.stream().mapToLong(e -> e.message.countedBytes()).sum()
+                + leavers.stream()
+                        .mapToLong(l -> l.entry.message.countedBytes())
+                        .sum();
         List<String> within = new ArrayList<>();
         for (NewMessage message : op.messages()) {
             String id = message.dedupId().orElse(null);
-            duplicates += id != null && (within.contains(id) || lookUp(dedups, id, now) != null) ? 1 : 0;
+            boolean isKnown = id != null && (within.contains(id) || lookUp(dedups, id, now) != null);
+            duplicates += isKnown ? 1 : 0;
+            bytes += isKnown ? 0 : message.countedBytes();
             within.add(id);
         }
         long fresh = op.messages().size() - duplicates;
         if (fresh > 0 && settings.maxLength() > 0 && entries.size() + leavers.size() + fresh > settings.maxLength()) {
             return new QueueAnswer.QueueFull(settings.maxLength());
+        }
+        if (fresh > 0 && settings.maxBytes() > 0 && bytes > settings.maxBytes()) {
+            return new QueueAnswer.QueueFull(0, settings.maxBytes());
         }
         if (fresh > 0 && fullAt > 0) {
             return new QueueAnswer.StateFull(fullAt);
@@ -453,6 +462,9 @@ final class NaiveQueue {
             } else if (op.delayMillis() == QueueTable.UNDELIVERED) {
                 open.get().deliveries--;
                 giveBack(open.get(), 0, "", now);
+            } else if (op.isPostponed()) {
+                open.get().deliveries--;
+                giveBack(open.get(), op.delayMillis(), "", now);
             } else if (op.delayMillis() == QueueTable.INTERRUPTED) {
                 end(open.get(), 0, false, "", "", now);
             } else {

@@ -56,6 +56,8 @@ public final class QueueScript {
                     isLevelOne ? QueueOp.Receive.Kind.PLAIN : QueueOp.Receive.Kind.values()[x / 4 % 3]);
         } else if (dice < 62) {
             return new QueueOp.Ack(receipts(x, y), !isLevelOne && x / 3 % 2 == 0);
+        } else if (dice < 65 && !isLevelOne) {
+            return new QueueOp.Nack(receipts(x, y), x % 2 * (50L + y), false, "", true);
         } else if (dice < 74) {
             return new QueueOp.Nack(
                     receipts(x, y),
@@ -79,7 +81,7 @@ public final class QueueScript {
     private QueueOp rare(int dice, int x, int y) {
         return switch (dice) {
             case 86 -> new QueueOp.ReturnConsumer("c" + x % 2);
-            case 87, 88 -> new QueueOp.Configure(settings(x, y));
+            case 87, 88 -> new QueueOp.Configure(settings(x, y).maxBytes(isLevelOne || y % 5 > 1 ? 0 : 800 + 3L * x));
             case 89 -> x % 4 == 0 ? new QueueOp.Purge() : new QueueOp.Reschedule(id(x, y), y % 3 * 40L - 1);
             case 90 -> x % 4 == 0 ? new QueueOp.Drop() : new QueueOp.Stats();
             case 91, 92 -> new QueueOp.Pause(x % 3 == 0);

@@ -1,5 +1,6 @@
 package io.sinkron.spi.contract;
 
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.queue.QueueTables;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueInfo;
@@ -22,6 +23,11 @@ public final class TableQueueStore implements QueueStore {
     /** Returns the heap that the store occupies. */
     public long bytes() {
         return tables.bytes();
+    }
+
+    @Override
+    public int highestLevel() {
+        return FeatureLevel.HIGHEST;
     }
 
     @Override

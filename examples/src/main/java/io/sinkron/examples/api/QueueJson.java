@@ -39,6 +39,7 @@ final class QueueJson {
         var deadLetter = body.nullableText("dead_letter", 1, Input.MAX_NAME_BYTES);
         deadLetter.ifPresent(to -> checkOther("dead_letter", queue, to));
         long maxLength = body.integer("max_length", 0, MAX_LENGTH, defaults.maxLength());
+        long maxBytes = body.integer("max_bytes", 0, QueueSettings.MAX_BYTES, defaults.maxBytes());
         long retention = body.integer("retention_ms", 0, QueueSettings.MAX_DELAY_MILLIS, defaults.retentionMillis());
         long window = body.integer(
                 "dedup_window_ms",
@@ -46,7 +47,7 @@ final class QueueJson {
                 QueueSettings.MAX_DELAY_MILLIS,
                 defaults.deduplicationWindowMillis());
         body.end();
-        return new QueueSettings(visibility, maxDeliveries, deadLetter, maxLength, retention, window);
+        return new QueueSettings(visibility, maxDeliveries, deadLetter, maxLength, retention, window, maxBytes);
     }
 
     /** A queue that messages of this one move to must be another one. */
@@ -138,6 +139,7 @@ final class QueueJson {
                 .text("dead_letter", settings.deadLetter().orElse(null))
                 .integer("max_length", settings.maxLength())
                 .integer("retention_ms", settings.retentionMillis())
-                .integer("dedup_window_ms", settings.deduplicationWindowMillis());
+                .integer("dedup_window_ms", settings.deduplicationWindowMillis())
+                .integer("max_bytes", settings.maxBytes());
     }
 }

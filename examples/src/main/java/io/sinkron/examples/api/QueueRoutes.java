@@ -52,6 +52,7 @@ final class QueueRoutes {
                 .route("POST", "/queues/{queue}/dequeue", this::dequeue)
                 .route("POST", "/queues/{queue}/ack", this::ack)
                 .route("POST", "/queues/{queue}/nack", this::nack)
+                .route("POST", "/queues/{queue}/postpone", this::postpone)
                 .route("POST", "/queues/{queue}/extend", this::extend)
                 .route("GET", "/queues/{queue}/messages", this::peek)
                 .route("DELETE", "/queues/{queue}/messages", this::purge)
@@ -160,6 +161,16 @@ final class QueueRoutes {
                                 : clients.nackAsync(
                                         queue, receipts, Duration.ofMillis(delay), deadLetter, reason, options))
                 .map(returned -> counted("returned", returned.count(), returned.stale()));
+    }
+
+    private Pending<Response> postpone(Request request) {
+        String queue = Input.queue(request);
+        JsonObject body = request.json();
+        List<String> receipts = receipts(body);
+        Duration delay = Duration.ofMillis(body.integer("delay_ms", 0, QueueSettings.MAX_DELAY_MILLIS));
+        body.end();
+        return Pending.of(clients.postponeAsync(queue, receipts, delay, Input.options(request)))
+                .map(postponed -> counted("postponed", postponed.count(), postponed.stale()));
     }
 
     private Pending<Response> extend(Request request) {

@@ -45,6 +45,12 @@ final class ConfigureQueueCommand implements Callable<Integer> {
     private @Nullable Long maxLength;
 
     @Option(
+            names = "--max-bytes",
+            paramLabel = "BYTES",
+            description = "The most bytes of its messages; 0 for no bound.")
+    private @Nullable Long maxBytes;
+
+    @Option(
             names = "--retention-ms",
             converter = OptionValues.Millis.class,
             paramLabel = "MS",
@@ -70,6 +76,11 @@ final class ConfigureQueueCommand implements Callable<Integer> {
         put(settings, "visibility_timeout_ms", visibilityMillis);
         put(settings, "max_deliveries", maxDeliveries);
         put(settings, "max_length", maxLength);
+        put(settings, "max_bytes", maxBytes);
+        if (settings.path("max_bytes").asLong() == 0) {
+            // A server of release 0.2.0 refuses the field, and one may answer behind the same address.
+            settings.remove("max_bytes");
+        }
         put(settings, "retention_ms", retentionMillis);
         put(settings, "dedup_window_ms", windowMillis);
         if (deadLetter != null) {

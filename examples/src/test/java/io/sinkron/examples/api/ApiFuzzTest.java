@@ -55,6 +55,7 @@ class ApiFuzzTest {
                             "POST /queues/q/dequeue {'max':2,'visibility_timeout_ms':1000,'session':'%s'}",
                             "POST /queues/q/ack {'receipts':['r']}",
                             "POST /queues/q/nack {'receipts':['r'],'delay_ms':5,'dead_letter':true,'reason':'x'}",
+                            "POST /queues/q/postpone {'receipts':['r'],'delay_ms':5}",
                             "POST /queues/q/extend {'receipts':['r'],'visibility_timeout_ms':1000}",
                             "POST /queues/q/redrive {'to':'r','max':5}",
                             "POST /queues/q/pause ",

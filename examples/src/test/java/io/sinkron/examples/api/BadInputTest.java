@@ -118,6 +118,8 @@ class BadInputTest {
                 "POST | /queues/q/ack | {'receipts':[1]} | receipts[0]",
                 "POST | /queues/q/nack | {'receipts':['r'],'delay_ms':-1} | delay_ms",
                 "POST | /queues/q/nack | {'receipts':['r'],'dead_letter':'yes'} | dead_letter",
+                "POST | /queues/q/postpone | {'receipts':['r']} | delay_ms",
+                "PUT | /queues/q | {'max_bytes':-1} | max_bytes",
                 "POST | /queues/q/extend | {'receipts':['r']} | visibility_timeout_ms",
                 "POST | /queues/q/redrive | {} | to",
                 "POST | /queues/q/redrive | {'to':'q'} | to",

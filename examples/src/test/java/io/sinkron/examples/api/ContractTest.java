@@ -148,6 +148,16 @@ abstract class ContractTest {
     }
 
     @Test
+    void aPostponedMessageComesLaterAndHasNotFailed() {
+        queues.aPostponedMessageComesLaterAndHasNotFailed();
+    }
+
+    @Test
+    void aQueueIsBoundedInBytes() {
+        queues.aQueueIsBoundedInBytes();
+    }
+
+    @Test
     void settingsAreReplacedAsAWhole() {
         queues.settingsAreReplacedAsAWhole();
     }

@@ -59,6 +59,33 @@ final class QueueScenarios extends ContractScenarios {
         assertEquals("nonsense", nonsense.body().at("/stale/0").asText());
     }
 
+    void aPostponedMessageComesLaterAndHasNotFailed() {
+        String queue = fresh("queue");
+        any().call("PUT", "/queues/" + queue, "{'max_deliveries':1}").is(200);
+        enqueue(queue, "{'body':'1'}");
+        JsonNode first = dequeue(queue, "").body().at("/messages/0");
+        assertEquals(1, receipts(queue, "postpone", first, ",'delay_ms':20").integer("postponed"));
+        JsonNode again = dequeue(queue, "'wait_ms':10000").body().at("/messages/0");
+        assertEquals(1, again.path("deliveries").asInt());
+        assertEquals(1, receipts(queue, "postpone", again, ",'delay_ms':600000").integer("postponed"));
+        assertEquals(1, stats(queue).path("delayed").asInt());
+    }
+
+    void aQueueIsBoundedInBytes() {
+        String queue = fresh("queue");
+        assertEquals(
+                1_000,
+                any().call("PUT", "/queues/" + queue, "{'max_bytes':1000}")
+                        .is(200)
+                        .integer("max_bytes"));
+        enqueue(queue, "{'body':'1'}");
+        Answer full = any().call(
+                        "POST", "/queues/" + queue + "/enqueue", "{'messages':[{'body':'" + "x".repeat(300) + "'}]}")
+                .is(429, "queue-full");
+        assertTrue(full.body().path("detail").asText().contains("maxBytes of 1000"));
+        enqueue(queue, "{'body':'2'}");
+    }
+
     void anUnhandledMessageCostsNothingAndARepeatedAckIsNotStale() {
         String queue = fresh("queue");
         enqueue(queue, "{'body':'returned'}");
@@ -355,8 +382,10 @@ final class QueueScenarios extends ContractScenarios {
         String queue = fresh("unknown");
         assertTrue(dequeue(queue, "").body().path("messages").isEmpty());
         any().call("POST", "/queues/" + queue + "/dequeue").is(200);
-        for (String verb : new String[] {"ack", "nack", "extend"}) {
-            String more = verb.equals("extend") ? ",'visibility_timeout_ms':1000" : "";
+        for (String verb : new String[] {"ack", "nack", "postpone", "extend"}) {
+            String more = verb.equals("extend")
+                    ? ",'visibility_timeout_ms':1000"
+                    : verb.equals("postpone") ? ",'delay_ms':0" : "";
             any().call("POST", "/queues/" + queue + "/" + verb, "{'receipts':['r']" + more + "}")
                     .is(404, "no-such-queue");
         }

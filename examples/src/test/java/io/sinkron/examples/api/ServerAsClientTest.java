@@ -166,6 +166,7 @@ class ServerAsClientTest {
                 ok("GET", "/queues/q/messages").body().at("/messages/0/body").asText());
         String first = receive();
         ok("POST", "/queues/q/extend", first + ",'visibility_timeout_ms':600000}");
+        ok("POST", "/queues/q/postpone", "{'receipts':['r'],'delay_ms':5}");
         ok("POST", "/queues/q/nack", first + ",'delay_ms':0}");
         ok("POST", "/queues/q/ack", receive() + "}");
         assertEquals(1, ok("GET", "/queues/q").integer("acked"));

@@ -127,11 +127,22 @@ class ClientCommandsTest {
 
     @Test
     void configureChangesOnlyTheGivenSettings() {
-        assertEquals(0, run("queue", "configure", "outbox", "--max-length", "7", "--dead-letter", "failed"));
+        assertEquals(
+                0,
+                run(
+                        "queue",
+                        "configure",
+                        "outbox",
+                        "--max-length",
+                        "7",
+                        "--max-bytes",
+                        "9000",
+                        "--dead-letter",
+                        "failed"));
         assertEquals(0, run("queue", "configure", "outbox", "--dedup-window-ms", "60000", "--dead-letter", ""));
         assertEquals(
                 "{\"visibility_timeout_ms\":30000,\"max_deliveries\":16,\"dead_letter\":null,\"max_length\":7,"
-                        + "\"retention_ms\":0,\"dedup_window_ms\":60000}",
+                        + "\"retention_ms\":0,\"dedup_window_ms\":60000,\"max_bytes\":9000}",
                 out.strip());
         assertEquals(1, run("queue", "configure", "outbox", "--dedup-window-ms", "999"));
         assertTrue(err.contains("dedup_window_ms") && err.contains("1000"), err);

@@ -117,8 +117,13 @@ final class Applications implements ApplicationWorkload {
         Ledger mails = new Ledger(run, "mails");
         activities.add(new Locking(run));
         add(Habit.SCHEDULES, new Scheduling(run));
+        add(Habit.SCHEDULES, new Finishing(run));
         add(Habit.CONSUMERS, new Messaging(run, jobs, new Handling(run, jobs)));
         add(Habit.RECEIVERS, new Messaging(run, mails, new Receiving(run, mails)));
+        add(Habit.POSTPONING, new Postponing(run));
+        add(Habit.RATES, new Pacing(run));
+        add(Habit.LATEST_CHANGES, new Debouncing(run));
+        add(Habit.LATEST_CHANGES, new Reconfiguring(run));
         add(Habit.CACHE, new Caching(run, caches));
         add(Habit.OWN_STORE, new OwnStore(run, caches));
         add(Habit.NAMES_USED_ONCE, new NamesUsedOnce(run, caches));

@@ -21,6 +21,12 @@ enum Habit {
     CONSUMERS(0.5),
     /** Threads receive from a queue and settle the messages themselves. */
     RECEIVERS(0.4),
+    /** Handlers postpone the messages of a queue that is bounded in bytes. */
+    POSTPONING(0.2),
+    /** Consumers share a rate. */
+    RATES(0.2),
+    /** Changes are sent so that only the latest of a key is delivered, and settings change one by one. */
+    LATEST_CHANGES(0.2),
     /** A cache is used as a map and for counters. */
     CACHE(0.4),
     /** A cache has a loader and a writer for the application's own store. */

@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.BadRequestException;
 import io.sinkron.Codec;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
@@ -73,6 +75,48 @@ class PacingPromisesTest {
 
     private Duration span() {
         return begins.get(begins.size() - 1).minus(begins.get(0));
+    }
+
+    // Postponing
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPostponedMessageComesAgainLaterAndHasNotFailed(boolean isExternal) {
+        start(isExternal);
+        int client = three.addClient();
+        three.run(0, () -> queue(0).configure(QueueSettings.defaults().maxDeliveries(1)));
+        send(1, Message.of("job"));
+        three.run(
+                client,
+                () -> queue(client).subscribe(job -> {
+                    begins.add(three.now());
+                    if (begins.size() < 15 && !job.isRedelivered()) {
+                        job.postpone(SECOND.dividedBy(10));
+                    }
+                }));
+        three.until(() -> begins.size() == 15);
+        assertBetween(Duration.ofMillis(1_400), Duration.ofMillis(1_600), span());
+        three.pass(SECOND.dividedBy(10));
+        assertEquals(1, stats().acked());
+    }
+
+    @Test
+    void belowTheThirdLevelAPostponementIsAFailureOfItsHandler() {
+        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V2));
+        int client = three.addClient();
+        assertThrows(
+                BadRequestException.class,
+                () -> three.run(client, () -> queue(client).reconfigure(settings -> settings.maxBytes(1))));
+        send(1, Message.of("job"));
+        List<Integer> failures = new ArrayList<>();
+        three.run(
+                1,
+                () -> queue(1).subscribe(job -> {
+                    failures.add(job.failures());
+                    job.postpone(SECOND);
+                }));
+        three.pass(SECOND.multipliedBy(2));
+        assertEquals(List.of(0, 1), failures);
     }
 
     // Rates
@@ -238,5 +282,26 @@ class PacingPromisesTest {
                 .forEach(three::await);
         assertEquals(4, stats().settings().maxLength());
         assertEquals(Optional.of("dead"), stats().settings().deadLetter());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aQueueAtItsBoundOfBytesLeavesRoomForOthersAndTakesTheDeadLettersThatFit(boolean isExternal) {
+        start(isExternal);
+        Message<String> large = Message.of("x".repeat(10_000));
+        MessageQueue<String> other = three.node(1).queue("other", Codec.utf8());
+        three.run(0, () -> queue(0).configure(QueueSettings.defaults().maxBytes(55_000)));
+        send(5, large);
+        assertThrows(QueueFullException.class, () -> send(1, large));
+
+        three.run(1, () -> {
+            other.configure(QueueSettings.defaults().deadLetterQueue("q"));
+            other.sendAll(Collections.nCopies(8, large));
+            other.receive(8, SECOND).forEach(job -> job.reject("invalid"));
+        });
+        receive(Duration.ZERO).forEach(job -> three.run(0, job::ack));
+        three.pass(SECOND.multipliedBy(5));
+        assertEquals(5, stats().ready());
+        assertEquals(3, three.call(1, other::stats).leaving());
     }
 }

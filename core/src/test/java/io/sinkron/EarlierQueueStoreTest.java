@@ -1,0 +1,73 @@
+package io.sinkron;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.queue.ConsumerOptions;
+import io.sinkron.queue.Delivery;
+import io.sinkron.queue.MessageQueue;
+import io.sinkron.spi.QueueAnswer;
+import io.sinkron.spi.QueueInfo;
+import io.sinkron.spi.QueueOp;
+import io.sinkron.spi.QueueStore;
+import io.sinkron.spi.contract.TableQueueStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** An application's own store that was written against release 0.2.0, in a cluster of the newest level. */
+class EarlierQueueStoreTest {
+    private static final class EarlierStore implements QueueStore {
+        private final TableQueueStore tables = new TableQueueStore();
+
+        @Override
+        public synchronized CompletionStage<List<QueueAnswer>> execute(
+                String queue, long epoch, List<QueueOp> operations) {
+            return tables.execute(queue, epoch, operations);
+        }
+
+        @Override
+        public synchronized CompletionStage<List<String>> queues() {
+            return tables.queues();
+        }
+
+        @Override
+        public synchronized CompletionStage<List<QueueInfo>> list(String after, int limit) {
+            return tables.list(after, limit);
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    @Test
+    void onlyTheCallsThatItDoesNotKnowAreRefused() throws Exception {
+        try (Sinkron node = Sinkron.builder()
+                .node("n1")
+                .volatileLog()
+                .queueStore(new EarlierStore())
+                .start()) {
+            node.awaitReady(Duration.ofSeconds(30));
+            MessageQueue<String> queue = node.queue("q", Codec.utf8());
+            assertThrows(BadRequestException.class, () -> queue.reconfigure(settings -> settings.maxBytes(1)));
+            queue.reconfigure(settings -> settings.maxDeliveries(2));
+            queue.sendLatest("key", "earlier", Duration.ZERO);
+            queue.sendLatest("key", "later", Duration.ZERO);
+
+            Delivery<String> job = queue.receive(2, Duration.ZERO).get(0);
+            String refusal = assertThrows(BadRequestException.class, () -> job.postpone(Duration.ZERO))
+                    .getMessage();
+            assertTrue(refusal.contains("postpone") && refusal.contains("highestLevel"), refusal);
+            assertTrue(job.retry(Duration.ZERO));
+
+            CompletableFuture<String> handled = new CompletableFuture<>();
+            ConsumerOptions options = ConsumerOptions.defaults().rate(5, Duration.ofSeconds(1));
+            queue.subscribe(again -> handled.complete(again.value()), options);
+            assertEquals("later", handled.get(30, TimeUnit.SECONDS));
+        }
+    }
+}
