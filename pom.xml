@@ -35,6 +35,7 @@
     <module>transport-netty</module>
     <module>redis-store</module>
     <module>examples/micrometer</module>
+    <module>examples/bucket4j</module>
     <module>examples</module>
     <module>examples/spring-boot</module>
     <module>benchmarks</module>

@@ -71,6 +71,11 @@
       </dependency>
       <dependency>
         <groupId>io.sinkron</groupId>
+        <artifactId>sinkron-bucket4j</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.sinkron</groupId>
         <artifactId>sinkron-spring-boot-starter</artifactId>
         <version>${project.version}</version>
       </dependency>
