@@ -21,6 +21,7 @@
     <boot4.version>4.2.0</boot4.version>
     <jackson3.version>3.1.8</jackson3.version>
     <integration7.version>7.2.0</integration7.version>
+    <modulith.version>1.4.1</modulith.version>
     <micrometer.boot4.version>1.18.0</micrometer.boot4.version>
     <!-- The last release of ShedLock whose test kit is published, and a later one. -->
     <shedlock.version>6.6.1</shedlock.version>
@@ -77,6 +78,11 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter</artifactId>
     </dependency>
+    <!-- For its @Header. -->
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-messaging</artifactId>
+    </dependency>
     <!-- Jackson 2 with Spring Boot 3.5, and Jackson 3 with Spring Boot 4. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -84,6 +90,11 @@
     </dependency>
 
     <!-- Used if the application has them. -->
+    <dependency>
+      <groupId>io.projectreactor</groupId>
+      <artifactId>reactor-core</artifactId>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-tx</artifactId>
@@ -164,6 +175,38 @@
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-test-support</artifactId>
       <version>${shedlock.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-orm</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.hibernate.orm</groupId>
+      <artifactId>hibernate-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.data</groupId>
+      <artifactId>spring-data-commons</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.h2database</groupId>
+      <artifactId>h2</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.modulith</groupId>
+      <artifactId>spring-modulith-events-jdbc</artifactId>
+      <version>${modulith.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.modulith</groupId>
+      <artifactId>spring-modulith-events-jackson</artifactId>
+      <version>${modulith.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -276,6 +319,10 @@
                 <exclude>org.springframework:*</exclude>
                 <exclude>org.springframework.boot:*</exclude>
                 <exclude>org.springframework.integration:*</exclude>
+                <exclude>org.springframework.data:*</exclude>
+                <exclude>org.springframework.modulith:*</exclude>
+                <exclude>org.hibernate.*:*</exclude>
+                <exclude>jakarta.persistence:*</exclude>
                 <exclude>io.micrometer:*</exclude>
                 <exclude>io.prometheus:*</exclude>
                 <exclude>io.projectreactor:*</exclude>
@@ -296,6 +343,11 @@
                 <additionalClasspathDependency>
                   <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot-test</artifactId>
+                  <version>${boot4.version}</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-starter-data-jpa</artifactId>
                   <version>${boot4.version}</version>
                 </additionalClasspathDependency>
                 <additionalClasspathDependency>

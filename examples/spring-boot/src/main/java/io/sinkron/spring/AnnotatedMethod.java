@@ -18,16 +18,16 @@ import org.springframework.core.MethodClassKey;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
-import org.springframework.core.env.Environment;
 import org.springframework.util.Assert;
 import org.springframework.util.ClassUtils;
 
 /** A method of a bean with one of the starter's annotations. Reads its attributes, and names it in errors. */
 @NullMarked
-record AnnotatedMethod<A extends Annotation>(Class<?> beanClass, Method method, A annotation, Environment environment) {
+record AnnotatedMethod<A extends Annotation>(
+        Class<?> beanClass, Method method, A annotation, AttributeResolver resolver) {
     /** Returns the methods of a class that have the annotation, also by an interface or a superclass. */
     static <A extends Annotation> List<AnnotatedMethod<A>> all(
-            Class<?> beanClass, Class<A> type, Environment environment) {
+            Class<?> beanClass, Class<A> type, AttributeResolver resolver) {
         if (!AnnotationUtils.isCandidateClass(beanClass, type)) {
             return List.of();
         }
@@ -35,20 +35,20 @@ record AnnotatedMethod<A extends Annotation>(Class<?> beanClass, Method method, 
                 method -> AnnotatedElementUtils.findMergedAnnotation(method, type);
         return MethodIntrospector.selectMethods(beanClass, lookup).entrySet().stream()
                 .map(found -> new AnnotatedMethod<>(
-                        ClassUtils.getUserClass(beanClass), found.getKey(), found.getValue(), environment))
+                        ClassUtils.getUserClass(beanClass), found.getKey(), found.getValue(), resolver))
                 .toList();
     }
 
     /** Returns a function from a call to what {@code read} makes of its method, once for each method. */
     static <A extends Annotation, R> Function<MethodInvocation, R> byCall(
-            Class<A> type, Environment environment, Function<AnnotatedMethod<A>, R> read) {
+            Class<A> type, AttributeResolver resolver, Function<AnnotatedMethod<A>, R> read) {
         Map<MethodClassKey, R> known = new ConcurrentHashMap<>();
         return call -> {
             Class<?> beanClass = ClassUtils.getUserClass(Objects.requireNonNull(call.getThis()));
             return known.computeIfAbsent(new MethodClassKey(call.getMethod(), beanClass), first -> {
                 Method method = AopUtils.getMostSpecificMethod(call.getMethod(), beanClass);
                 A annotation = Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, type));
-                return read.apply(new AnnotatedMethod<>(beanClass, method, annotation, environment));
+                return read.apply(new AnnotatedMethod<>(beanClass, method, annotation, resolver));
             });
         };
     }
@@ -71,9 +71,9 @@ record AnnotatedMethod<A extends Annotation>(Class<?> beanClass, Method method, 
         }
     }
 
-    /** Returns an attribute with its placeholders resolved. */
+    /** Returns an attribute with its placeholders and expressions resolved. */
     String text(String attribute) {
-        return environment.resolveRequiredPlaceholders(attribute).strip();
+        return resolver.resolve(attribute).strip();
     }
 
     Duration duration(String name, String attribute, Duration otherwise) {
@@ -82,6 +82,14 @@ record AnnotatedMethod<A extends Annotation>(Class<?> beanClass, Method method, 
 
     int number(String name, String attribute, int otherwise) {
         return parsed(name, attribute, Integer::valueOf, "a whole number", otherwise);
+    }
+
+    boolean flag(String name, String attribute, boolean otherwise) {
+        Function<String, Boolean> parser = text -> {
+            Assert.isTrue(text.equalsIgnoreCase("true") || text.equalsIgnoreCase("false"), text);
+            return Boolean.valueOf(text);
+        };
+        return parsed(name, attribute, parser, "true or false", otherwise);
     }
 
     private <R> R parsed(String name, String attribute, Function<String, R> parser, String form, R otherwise) {

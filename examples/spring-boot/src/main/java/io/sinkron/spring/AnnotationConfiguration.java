@@ -2,6 +2,7 @@ package io.sinkron.spring;
 
 import io.sinkron.Sinkron;
 import java.lang.annotation.Annotation;
+import java.util.List;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.NullMarked;
@@ -12,6 +13,7 @@ import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.context.ApplicationContext;
@@ -28,7 +30,7 @@ import org.springframework.util.function.SingletonSupplier;
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 final class AnnotationConfiguration {
     /** Outside of transactions, whatever order the application gives them in practice. */
-    private static final int ORDER = Ordered.HIGHEST_PRECEDENCE + 100;
+    static final int ORDER = Ordered.HIGHEST_PRECEDENCE + 100;
 
     @Bean
     static BeanFactoryPostProcessor sinkronProxies() {
@@ -36,9 +38,14 @@ final class AnnotationConfiguration {
     }
 
     @Bean
+    static BeanFactoryPostProcessor sinkronPropertyKeys(Environment environment) {
+        return beans -> List.of("caches", "queues").forEach(map -> PropertyKeys.refuseDots(map, environment));
+    }
+
+    @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static Advisor sinkronRunOnceAdvisor(ApplicationContext context) {
-        return advisor(RunOnce.class, new RunOnceInterceptor(context.getEnvironment(), node(context)), ORDER);
+        return advisor(RunOnce.class, new RunOnceInterceptor(context, node(context)), ORDER);
     }
 
     @Bean
@@ -60,19 +67,26 @@ final class AnnotationConfiguration {
     }
 
     @Bean
-    static LockChecks sinkronLockChecks(Environment environment) {
-        return new LockChecks(environment);
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static UsedServices sinkronUsedServices(ConfigurableListableBeanFactory beans) {
+        return new UsedServices(beans);
     }
 
     @Bean
-    static QueueListeners sinkronQueueListeners(ApplicationContext context) {
-        return new QueueListeners(context);
+    static LockChecks sinkronLockChecks(ApplicationContext context, UsedServices used) {
+        return new LockChecks(AttributeResolver.of(context), used);
+    }
+
+    @Bean
+    static QueueListeners sinkronQueueListeners(ApplicationContext context, UsedServices used) {
+        return new QueueListeners(context, used);
     }
 
     /** Nothing asks for a bean that only listens. */
     @Bean
-    static LazyInitializationExcludeFilter sinkronEagerListeners(Environment environment) {
-        return (name, definition, type) ->
-                !AnnotatedMethod.all(type, QueueListener.class, environment).isEmpty();
+    static LazyInitializationExcludeFilter sinkronEagerListeners(ApplicationContext context) {
+        return (name, definition, type) -> !AnnotatedMethod.all(
+                        type, QueueListener.class, AttributeResolver.of(context))
+                .isEmpty();
     }
 }

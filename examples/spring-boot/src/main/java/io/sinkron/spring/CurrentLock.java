@@ -78,6 +78,10 @@ public final class CurrentLock {
         }
     }
 
+    static boolean isPresent() {
+        return INNERMOST.get() != null;
+    }
+
     /** Refuses a commit on this thread if one of its locks is lost. */
     static void beforeCommit() {
         for (CurrentLock lock = INNERMOST.get(); lock != null; lock = lock.outer) {

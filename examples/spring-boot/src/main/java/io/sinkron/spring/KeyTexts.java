@@ -32,6 +32,9 @@ final class KeyTexts {
     /** @throws IllegalArgumentException if a part of the key has no text but its identity */
     static String of(Object key) {
         String text = text(key);
+        if (text.length() <= MAX_BYTES / 3) {
+            return text;
+        }
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         if (bytes.length <= MAX_BYTES) {
             return text;

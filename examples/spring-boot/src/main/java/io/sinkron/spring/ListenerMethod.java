@@ -1,22 +1,22 @@
 package io.sinkron.spring;
 
-import io.sinkron.Bytes;
-import io.sinkron.Codec;
+import io.micrometer.observation.Observation;
 import io.sinkron.CodecException;
 import io.sinkron.Sinkron;
 import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.Delivery;
+import io.sinkron.queue.MessageHandler;
 import io.sinkron.queue.QueueConsumer;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.lang.reflect.Type;
-import java.util.Map;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.factory.BeanFactory;
-import org.springframework.core.GenericTypeResolver;
-import org.springframework.core.ResolvableType;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationContext;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.task.VirtualThreadTaskExecutor;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.Assert;
 import org.springframework.util.ReflectionUtils;
@@ -24,17 +24,24 @@ import org.springframework.util.ReflectionUtils;
 /** A {@link QueueListener} method with its bean. */
 @NullMarked
 final class ListenerMethod {
+    /** How many causes of a failure are compared with {@link QueueListener#noRetryFor}. */
+    private static final int MAX_CAUSES = 16;
+
+    /** The observation of the message whose handler has just failed on this thread. */
+    private static final ThreadLocal<@Nullable Observation> FAILED = new ThreadLocal<>();
+
     private final AnnotatedMethod<QueueListener> source;
     private final Object bean;
     private final Method invocable;
+    private final String id;
     private final String queue;
-    private final boolean takesDelivery;
-    private final Type valueType;
+    private final boolean startsByItself;
+    private final ListenerParameters parameters;
     private final ConsumerOptions options;
 
     private ListenerMethod(AnnotatedMethod<QueueListener> source, Object bean) {
         Method method = source.method();
-        Assert.isTrue(method.getParameterCount() == 1, "give the method one parameter: the value or its Delivery");
+        this.parameters = new ListenerParameters(method, source.beanClass(), source::text);
         Assert.isTrue(
                 method.getReturnType() == void.class
                         && !AnnotatedElementUtils.hasAnnotation(method, Async.class)
@@ -44,14 +51,11 @@ final class ListenerMethod {
         this.bean = bean;
         this.invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
         ReflectionUtils.makeAccessible(invocable);
+        this.id = source.text(source.annotation().id());
         this.queue = source.text(source.annotation().value());
-        ResolvableType parameter = ResolvableType.forType(
-                GenericTypeResolver.resolveType(method.getGenericParameterTypes()[0], source.beanClass()));
-        this.takesDelivery = parameter.toClass() == Delivery.class;
-        ResolvableType value = takesDelivery ? parameter.getGeneric() : parameter;
-        Assert.isTrue(value.resolve() != null, "name the type of the value, as in Delivery<Order>");
-        this.valueType = value.getType();
-        this.options = options(source);
+        this.startsByItself = source.flag(
+                "autoStartup", source.annotation().autoStartup(), property("sinkron.listeners.auto-startup", true));
+        this.options = withThreads(options(source));
     }
 
     /** @throws IllegalStateException if the method or its annotation is wrong */
@@ -74,41 +78,105 @@ final class ListenerMethod {
                 .closeTimeout(source.duration("closeTimeout", set.closeTimeout(), usual.closeTimeout()));
     }
 
-    QueueConsumer subscribe(BeanFactory beans) {
-        Observations observations = new Observations(beans);
-        SinkronProperties.QueueOptions settings =
-                beans.getBean(SinkronProperties.class).queues().get(queue);
-        boolean keepsDeadLetters = settings != null && settings.deadLetterQueue() != null;
+    /** The condition is Spring Boot's, whose class for it differs between its lines. */
+    private ConsumerOptions withThreads(ConsumerOptions usual) {
+        return property("spring.threads.virtual.enabled", false)
+                        && Runtime.version().feature() >= 21
+                ? usual.threads(
+                        new VirtualThreadTaskExecutor("sinkron-consumer-" + queue + "-").getVirtualThreadFactory())
+                : usual;
+    }
+
+    private boolean property(String name, boolean otherwise) {
+        return Binder.get(source.resolver().environment())
+                .bind(name, Boolean.class)
+                .orElse(otherwise);
+    }
+
+    String name() {
+        return source.name();
+    }
+
+    /** Returns the id that the annotation names; empty if it names none. */
+    String id() {
+        return id;
+    }
+
+    boolean startsByItself() {
+        return startsByItself;
+    }
+
+    QueueConsumer subscribe(ApplicationContext beans) {
+        SinkronProperties.QueueOptions settings = PropertyKeys.asWritten(
+                        "queues", beans.getBean(SinkronProperties.class).queues(), beans.getEnvironment())
+                .get(queue);
+        Handler handler = new Handler(new Observations(beans), settings != null && settings.deadLetterQueue() != null);
         return source.read(() -> beans.getBean(Sinkron.class)
-                .queue(queue, codec(beans))
-                .subscribe(
-                        delivery -> observations
-                                .handler(queue, delivery)
-                                .<Exception>observeChecked(() -> handle(delivery, keepsDeadLetters)),
-                        options));
+                .queue(queue, new MessageCodecs(() -> beans.getBean(Codecs.class)).of(parameters.valueType()))
+                .subscribe(handler, options));
     }
 
-    private Codec<?> codec(BeanFactory beans) {
-        Map<Type, Codec<?>> plain =
-                Map.of(String.class, Codec.utf8(), byte[].class, Codec.bytes(), Bytes.class, Codec.sharedBytes());
-        Codec<?> codec = plain.get(valueType);
-        return codec != null ? codec : beans.getBean(Codecs.class).json(valueType);
-    }
+    private final class Handler implements MessageHandler<Object> {
+        private final Observations observations;
+        private final boolean keepsDeadLetters;
 
-    private void handle(Delivery<?> delivery, boolean keepsDeadLetters) throws Exception {
-        Object argument;
-        try {
-            argument = takesDelivery ? delivery : delivery.value();
-        } catch (CodecException poison) {
-            if (keepsDeadLetters) {
-                delivery.reject("not a " + valueType.getTypeName());
-            }
-            throw poison;
+        Handler(Observations observations, boolean keepsDeadLetters) {
+            this.observations = observations;
+            this.keepsDeadLetters = keepsDeadLetters;
         }
-        try {
-            invocable.invoke(bean, argument);
-        } catch (InvocationTargetException failed) {
-            ReflectionUtils.rethrowException(failed.getTargetException());
+
+        @Override
+        public void handle(Delivery<Object> delivery) throws Exception {
+            Observation observation = observations.handler(queue, delivery);
+            FAILED.set(observation);
+            observation.<Exception>observeChecked(() -> invoke(delivery));
+            FAILED.remove();
+        }
+
+        /** Logs within the message's trace, so that the line has its id. */
+        @Override
+        public void onFailure(Delivery<Object> delivery, Throwable failure) {
+            Observation observation = FAILED.get();
+            FAILED.remove();
+            Observation.tryScoped(observation, () -> MessageHandler.super.onFailure(delivery, failure));
+        }
+
+        private void invoke(Delivery<?> delivery) throws Exception {
+            @Nullable Object[] arguments;
+            try {
+                arguments = parameters.of(delivery);
+            } catch (CodecException | IllegalArgumentException poison) {
+                if (keepsDeadLetters) {
+                    delivery.reject(
+                            poison instanceof CodecException
+                                    ? "not a " + parameters.valueType().getTypeName()
+                                    : String.valueOf(poison.getMessage()));
+                }
+                throw poison;
+            }
+            try {
+                invocable.invoke(bean, arguments);
+            } catch (InvocationTargetException thrown) {
+                if (isFinal(thrown.getTargetException())) {
+                    delivery.reject(thrown.getTargetException().toString());
+                }
+                ReflectionUtils.rethrowException(thrown.getTargetException());
+            }
+        }
+
+        /** An interrupted handler was stopped or has run out of time, whatever it throws. */
+        private boolean isFinal(Throwable failure) {
+            List<Class<? extends Throwable>> types = List.of(source.annotation().noRetryFor());
+            boolean isNamed = false;
+            Throwable cause = failure;
+            for (int i = 0; cause != null && i < MAX_CAUSES; i++, cause = cause.getCause()) {
+                if (cause instanceof InterruptedException) {
+                    return false;
+                }
+                Class<?> thrown = cause.getClass();
+                isNamed |= types.stream().anyMatch(type -> type.isAssignableFrom(thrown));
+            }
+            return isNamed && !Thread.currentThread().isInterrupted();
         }
     }
 }

@@ -1,39 +1,52 @@
 package io.sinkron.spring;
 
+import io.sinkron.ServiceKind;
 import java.lang.reflect.Method;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
+import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.core.env.Environment;
 import org.springframework.util.Assert;
 
 /** Checks the {@link WithLock} and {@link RunOnce} methods of each new bean, and lets commits check their locks. */
 @NullMarked
 final class LockChecks implements BeanPostProcessor {
-    private final Environment environment;
+    private final AttributeResolver resolver;
+    private final UsedServices used;
     private final Set<Class<?>> checked = ConcurrentHashMap.newKeySet();
     private final Map<String, Method> jobs = new ConcurrentHashMap<>();
 
-    LockChecks(Environment environment) {
-        this.environment = environment;
+    LockChecks(AttributeResolver resolver, UsedServices used) {
+        this.resolver = resolver;
+        this.used = used;
     }
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
-        Transactions.checkCommits(bean, CurrentLock::beforeCommit);
+        Transactions.watch(bean, CurrentLock::isPresent, CurrentLock::beforeCommit);
         Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
         if (!checked.contains(type)) {
-            AnnotatedMethod.all(type, WithLock.class, environment).forEach(LockedMethod::of);
-            AnnotatedMethod.all(type, RunOnce.class, environment).forEach(this::checkJob);
+            AnnotatedMethod.all(type, WithLock.class, resolver).forEach(this::checkLock);
+            AnnotatedMethod.all(type, RunOnce.class, resolver).forEach(this::checkJob);
             checked.add(type);
+        }
+        // This processor has no order, so it runs after Spring's own have added their advice.
+        if (bean instanceof Advised proxy && !proxy.isFrozen()) {
+            RunOnceInterceptor.encloseRetries(proxy);
         }
         return bean;
     }
 
+    private void checkLock(AnnotatedMethod<WithLock> source) {
+        used.add(ServiceKind.LOCKS);
+        LockedMethod.of(source);
+    }
+
     private void checkJob(AnnotatedMethod<RunOnce> source) {
+        used.add(ServiceKind.LOCKS);
         String name = ScheduledJob.of(source).name();
         Method first = jobs.computeIfAbsent(name, free -> source.method());
         Assert.state(

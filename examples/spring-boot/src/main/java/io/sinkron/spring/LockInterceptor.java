@@ -28,7 +28,7 @@ final class LockInterceptor implements MethodInterceptor {
         this.context = context;
         this.node = node;
         this.observations = new Observations(context);
-        this.methods = AnnotatedMethod.byCall(WithLock.class, context.getEnvironment(), LockedMethod::of);
+        this.methods = AnnotatedMethod.byCall(WithLock.class, AttributeResolver.of(context), LockedMethod::of);
     }
 
     @Override
@@ -45,7 +45,10 @@ final class LockInterceptor implements MethodInterceptor {
             return CurrentLock.proceed(call, lock, owner);
         } finally {
             // The method's own transaction is over, so one that is found here is the caller's.
-            if (!Transactions.join(() -> CurrentLock.checkHeld(lock), committed -> lock.close())) {
+            Transaction transaction = Transactions.current();
+            if (transaction != null) {
+                transaction.hold(() -> CurrentLock.checkHeld(lock), lock::close);
+            } else {
                 lock.close();
             }
         }

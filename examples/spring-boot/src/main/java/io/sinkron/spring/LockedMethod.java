@@ -31,6 +31,7 @@ import org.springframework.util.Assert;
 final class LockedMethod {
     private static final Pattern PLAIN_NAME = Pattern.compile("[\\p{L}\\p{N}_./:-]+");
     private static final ParameterNameDiscoverer PARAMETER_NAMES = new DefaultParameterNameDiscoverer();
+    private static final LockNameConverter TEXTS = new LockNameConverter();
 
     private final AnnotatedMethod<WithLock> source;
     private final Expression lockName;
@@ -112,7 +113,13 @@ final class LockedMethod {
         MethodBasedEvaluationContext context =
                 new MethodBasedEvaluationContext(new Object(), source.method(), arguments, PARAMETER_NAMES);
         context.setBeanResolver(new BeanFactoryResolver(beans));
-        String lock = lockName.getValue(context, String.class);
+        context.setTypeConverter(TEXTS);
+        String lock;
+        try {
+            lock = lockName.getValue(context, String.class);
+        } catch (IllegalArgumentException unfit) {
+            throw new IllegalArgumentException("@WithLock on " + name() + ": " + unfit.getMessage(), unfit);
+        }
         if (lock == null) {
             throw new IllegalArgumentException(
                     "@WithLock on " + name() + ": the lock's name " + lockName.getExpressionString() + " is null");

@@ -10,15 +10,17 @@ import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
 
 /**
- * Adds the node to the states behind the probes. The application isn't ready while the node doesn't serve. It is broken
- * only when the node has stopped, because a restart doesn't bring a majority back.
+ * Adds the node to the states behind the probes. The application isn't ready while the node doesn't serve what it
+ * needs. It is broken only when the node has stopped, because a restart doesn't bring a majority back.
  */
 @NullMarked
 final class NodeAvailability extends ApplicationAvailabilityBean {
     private final NodeHealth health;
+    private final boolean decidesReadiness;
 
-    NodeAvailability(NodeHealth health) {
+    NodeAvailability(NodeHealth health, boolean decidesReadiness) {
         this.health = health;
+        this.decidesReadiness = decidesReadiness;
     }
 
     @Override
@@ -26,7 +28,7 @@ final class NodeAvailability extends ApplicationAvailabilityBean {
         if (type == LivenessState.class && health.hasStopped()) {
             return new AvailabilityChangeEvent<>(health.reasonsNotReady(), type.cast(LivenessState.BROKEN));
         }
-        List<String> reasons = type == ReadinessState.class ? health.reasonsNotReady() : List.of();
+        List<String> reasons = type == ReadinessState.class && decidesReadiness ? health.reasonsNotReady() : List.of();
         return reasons.isEmpty()
                 ? super.getLastChangeEvent(type)
                 : new AvailabilityChangeEvent<>(reasons, type.cast(ReadinessState.REFUSING_TRAFFIC));

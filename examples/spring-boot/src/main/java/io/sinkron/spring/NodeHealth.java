@@ -1,23 +1,31 @@
 package io.sinkron.spring;
 
+import io.sinkron.Finding;
+import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /** What health indicators and probes say about the node. Thread-safe. */
 @NullMarked
 final class NodeHealth {
     private final Sinkron node;
+    private final Supplier<Set<ServiceKind>> needed;
     private final CompletableFuture<String> stopped;
 
     /** The status has the name of one of Spring Boot's, whose classes differ between its lines. */
     record Report(String status, Map<String, Object> details) {}
 
-    NodeHealth(Sinkron node) {
+    /** @param needed the services without which the application isn't ready */
+    NodeHealth(Sinkron node, Supplier<Set<ServiceKind>> needed) {
         this.node = node;
+        this.needed = needed;
         this.stopped = node.whenStopped()
                 .handle((none, failure) ->
                         "the node has stopped" + (failure == null ? "" : ": " + failure.getMessage()));
@@ -28,18 +36,49 @@ final class NodeHealth {
     }
 
     List<String> reasonsNotReady() {
-        return hasStopped() ? List.of(stopped.join()) : node.cluster().reasonsNotReady();
+        return reasonsNotReady(node.cluster().findings(), needed.get());
+    }
+
+    private List<String> reasonsNotReady(List<Finding> findings, Set<ServiceKind> services) {
+        return hasStopped()
+                ? List.of(stopped.join())
+                : findings.stream()
+                        .filter(finding -> services.stream().anyMatch(finding::stops))
+                        .map(Finding::message)
+                        .toList();
     }
 
     Report report() {
-        List<String> reasons = reasonsNotReady();
+        List<Finding> findings = node.cluster().findings();
+        Set<ServiceKind> services = needed.get();
+        List<String> reasons = reasonsNotReady(findings, services);
         Map<String, Object> details = new LinkedHashMap<>();
         details.put("node", node.cluster().self().toString());
         details.put("role", node.isClient() ? "client" : "member");
+        details.put("needs", names(services));
+        details.put("findings", findings.stream().map(NodeHealth::details).toList());
         if (reasons.isEmpty()) {
             return new Report("UP", details);
         }
         details.put("reasons", reasons);
         return new Report(hasStopped() ? "DOWN" : "OUT_OF_SERVICE", details);
+    }
+
+    private static Map<String, Object> details(Finding finding) {
+        Map<String, Object> details = new LinkedHashMap<>();
+        details.put("code", finding.code());
+        details.put("severity", finding.severity().name().toLowerCase(Locale.ROOT));
+        details.put("services", names(finding.services()));
+        details.put("subject", finding.subject());
+        details.put("message", finding.message());
+        details.put("action", finding.action());
+        return details;
+    }
+
+    private static List<String> names(Set<ServiceKind> services) {
+        return services.stream()
+                .sorted()
+                .map(service -> service.name().toLowerCase(Locale.ROOT))
+                .toList();
     }
 }

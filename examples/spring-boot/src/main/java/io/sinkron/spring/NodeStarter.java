@@ -1,6 +1,7 @@
 package io.sinkron.spring;
 
 import io.sinkron.NodeId;
+import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
 import io.sinkron.UnavailableException;
 import io.sinkron.lock.LockLimits;
@@ -10,6 +11,7 @@ import io.sinkron.transport.netty.TlsOptions;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,12 +22,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.cloud.CloudPlatform;
+import org.springframework.core.SpringProperties;
 import org.springframework.core.env.Environment;
 
 /** Starts the node that the properties describe. */
 @NullMarked
 final class NodeStarter {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeStarter.class);
+
+    /** How long the start waits for a cluster that isn't required, so that the first calls usually find it. */
+    private static final Duration OPTIONAL_WAIT = Duration.ofSeconds(3);
+
+    /** How long the start waits for the stores of queues and caches, which the application may not need. */
+    private static final Duration STORES_WAIT = Duration.ofSeconds(2);
+
     private final SinkronProperties set;
     private final String name;
     private final boolean hasMembers;
@@ -40,11 +53,16 @@ final class NodeStarter {
 
     /** Returns the node once it serves. */
     Sinkron start(List<SinkronCustomizer> customizers, Environment environment) throws IOException {
+        if ("onRefresh".equalsIgnoreCase(SpringProperties.getProperty("spring.context.exit"))) {
+            LOG.info("This is a training run: the node stays alone and in memory, and touches no cluster or directory");
+            return Sinkron.inMemory();
+        }
         Sinkron.Builder builder = Sinkron.builder();
         role(builder);
         options(builder);
         SinkronProperties.Redis redis = set.redis();
-        Runnable disconnect = redis == null || isClient() ? () -> {} : RedisConnection.connect(redis, builder);
+        Runnable disconnect =
+                redis == null || isClient() ? () -> {} : RedisConnection.connect(redis, set.dataDirectory(), builder);
         Sinkron node = null;
         try {
             customizers.forEach(customizer -> customizer.customize(builder));
@@ -166,6 +184,7 @@ final class NodeStarter {
         Property.set("weight", set.weight(), builder::weight);
         Property.set("lock-time-to-live", set.lockTimeToLive(), builder::lockTimeToLive);
         Property.set("election-timeout", set.electionTimeout(), builder::electionTimeout);
+        Property.set("early-elections", set.earlyElections(), builder::earlyElections);
         Property.set("lease-duration", set.leaseDuration(), builder::leaseDuration);
         Property.set("upgrade-delay", set.upgradeDelay(), builder::upgradeDelay);
         Property.set("state-budget", set.stateBudget(), size -> builder.stateBudget(size.toBytes()));
@@ -209,29 +228,57 @@ final class NodeStarter {
     }
 
     private void awaitReady(Sinkron node) {
-        try {
-            node.awaitReady(set.readyTimeout());
-        } catch (UnavailableException notReady) {
-            CompletableFuture<Void> stopped = node.whenStopped();
-            if (stopped.isCompletedExceptionally()) {
-                throw new IllegalStateException(
-                        "Sinkron's node has stopped",
-                        stopped.handle((none, reason) -> reason).join());
+        long began = System.nanoTime();
+        Duration longest = set.required() ? set.readyTimeout() : shorter(set.readyTimeout(), OPTIONAL_WAIT);
+        while (true) {
+            Duration left = longest.minusNanos(System.nanoTime() - began);
+            try {
+                node.awaitReady(left.isNegative() ? Duration.ZERO : shorter(left, STORES_WAIT));
+                return;
+            } catch (UnavailableException notReady) {
+                CompletableFuture<Void> stopped = node.whenStopped();
+                if (stopped.isCompletedExceptionally()) {
+                    throw new IllegalStateException(
+                            "Sinkron's node has stopped",
+                            stopped.handle((none, reason) -> reason).join());
+                }
+                boolean isOver = left.compareTo(STORES_WAIT) <= 0 || stopped.isDone();
+                String reasons = String.join("; ", node.cluster().reasonsNotReady());
+                if (node.cluster().isReady(ServiceKind.LOCKS) || (isOver && !set.required())) {
+                    LOG.warn("The application starts although the node is not ready: {}", reasons);
+                    return;
+                }
+                require(
+                        !isOver,
+                        "ready-timeout",
+                        "the node is not ready after " + longest + ": " + reasons
+                                + ". Start a majority of the members, wait longer, or set sinkron.required=false");
             }
-            throw Property.wrong(
-                    "ready-timeout", notReady.getMessage() + ". Start a majority of the members, or wait longer");
         }
+    }
+
+    private static Duration shorter(Duration one, Duration other) {
+        return one.compareTo(other) < 0 ? one : other;
     }
 
     /** Asks the node, because a customizer may have named members. */
     private void refuseSingleNode(Sinkron node, Environment environment) {
+        CloudPlatform platform = CloudPlatform.getActive(environment);
         boolean isAlone =
                 !hasMembers && !node.isClient() && node.cluster().members().size() == 1;
+        if (!isAlone || set.allowSingleNode() || platform == null || platform == CloudPlatform.NONE) {
+            return;
+        }
         require(
-                !isAlone || set.allowSingleNode() || !CloudPlatform.KUBERNETES.isActive(environment),
+                !CloudPlatform.KUBERNETES.isActive(environment),
                 "members",
                 "on Kubernetes each pod would be a cluster of its own, and hold every lock. Set sinkron.members or"
                         + " sinkron.servers; for a single pod or a build, set sinkron.allow-single-node");
+        LOG.warn(
+                "This instance on {} is a cluster of its own: each further instance would hold every lock, and run every"
+                        + " job. Set sinkron.members or sinkron.servers; for a single instance, set"
+                        + " sinkron.allow-single-node",
+                platform);
     }
 
     private static void require(boolean holds, String property, String remedy) {

@@ -34,6 +34,14 @@ final class Observations implements SendObserver {
                 .highCardinalityKeyValue("lock", lock);
     }
 
+    /** The caller adds the tag {@code outcome}. */
+    Observation job(String name) {
+        return Observation.createNotStarted("sinkron.job", registry.obtain())
+                .contextualName("job " + name)
+                .lowCardinalityKeyValue("job.name", name)
+                .lowCardinalityKeyValue("outcome", "unknown");
+    }
+
     /** Continues the trace in the message's headers. */
     Observation handler(String queue, Delivery<?> delivery) {
         ReceiverContext<Map<String, String>> context = new ReceiverContext<>(Map::get, Kind.CONSUMER);

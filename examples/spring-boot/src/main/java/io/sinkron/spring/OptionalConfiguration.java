@@ -1,15 +1,18 @@
 package io.sinkron.spring;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
 import io.sinkron.micrometer.SinkronMetrics;
 import java.time.Duration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.jspecify.annotations.NullMarked;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
@@ -19,6 +22,10 @@ import org.springframework.integration.support.locks.LockRegistry;
 @NullMarked
 @Configuration(proxyBeanMethods = false)
 final class OptionalConfiguration {
+    /** Sinkron's health switch, which has the default of all of Spring Boot's indicators. */
+    static final String IS_HEALTH_ON =
+            "${management.health.sinkron.enabled:${management.health.defaults.enabled:true}}";
+
     private static final String INDICATOR = "sinkronHealthIndicator";
 
     private OptionalConfiguration() {}
@@ -33,12 +40,20 @@ final class OptionalConfiguration {
         SinkronMetrics sinkronMetrics(Sinkron node) {
             return new SinkronMetrics(node, Duration.ofSeconds(5));
         }
+
+        /** Spring Boot binds only the caches that exist at the start. */
+        @Bean
+        @Lazy
+        MeterBinder sinkronCacheMeters(ObjectProvider<SinkronCacheManager> managers) {
+            return registry ->
+                    managers.ifAvailable(manager -> manager.observe(cache -> new CacheMeters(cache).bindTo(registry)));
+        }
     }
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(org.springframework.boot.actuate.health.HealthIndicator.class)
     @ConditionalOnMissingBean(name = INDICATOR)
-    @ConditionalOnProperty(name = "management.health.sinkron.enabled", matchIfMissing = true)
+    @ConditionalOnExpression(IS_HEALTH_ON)
     static class Boot3Health {
         @Bean(INDICATOR)
         org.springframework.boot.actuate.health.HealthIndicator indicator(NodeHealth health) {
@@ -55,7 +70,7 @@ final class OptionalConfiguration {
     @ConditionalOnClass(org.springframework.boot.health.contributor.HealthIndicator.class)
     @ConditionalOnMissingClass("org.springframework.boot.actuate.health.HealthIndicator")
     @ConditionalOnMissingBean(name = INDICATOR)
-    @ConditionalOnProperty(name = "management.health.sinkron.enabled", matchIfMissing = true)
+    @ConditionalOnExpression(IS_HEALTH_ON)
     static class Boot4Health {
         @Bean(INDICATOR)
         org.springframework.boot.health.contributor.HealthIndicator indicator(NodeHealth health) {
@@ -73,7 +88,8 @@ final class OptionalConfiguration {
     static class ShedLock {
         @Bean
         @ConditionalOnMissingBean(LockProvider.class)
-        SinkronLockProvider sinkronLockProvider(Sinkron node) {
+        SinkronLockProvider sinkronLockProvider(Sinkron node, UsedServices used) {
+            used.add(ServiceKind.LOCKS);
             return new SinkronLockProvider(node);
         }
     }
@@ -83,7 +99,8 @@ final class OptionalConfiguration {
     static class Integration {
         @Bean
         @ConditionalOnMissingBean(LockRegistry.class)
-        SinkronLockRegistry sinkronLockRegistry(Sinkron node) {
+        SinkronLockRegistry sinkronLockRegistry(Sinkron node, UsedServices used) {
+            used.add(ServiceKind.LOCKS);
             return new SinkronLockRegistry(node);
         }
     }

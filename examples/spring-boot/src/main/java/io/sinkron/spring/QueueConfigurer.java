@@ -1,12 +1,25 @@
 package io.sinkron.spring;
 
+import io.sinkron.Bytes;
+import io.sinkron.CallOptions;
+import io.sinkron.Codec;
+import io.sinkron.IndeterminateException;
+import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
+import io.sinkron.UnavailableException;
+import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueSettings;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Applies the settings of one queue from the properties. */
 @NullMarked
 final class QueueConfigurer {
+    private static final Logger LOG = LoggerFactory.getLogger(QueueConfigurer.class);
+
     private QueueSettings settings = QueueSettings.defaults();
 
     private QueueConfigurer(String at, SinkronProperties.QueueOptions set) {
@@ -25,11 +38,36 @@ final class QueueConfigurer {
                 time -> settings = settings.deduplicationWindow(time));
     }
 
-    static void configure(Sinkron node, String queue, SinkronProperties.QueueOptions set) {
+    /** An application that doesn't require the cluster applies the settings as soon as the cluster serves. */
+    static void configure(Sinkron node, String queue, SinkronProperties.QueueOptions set, boolean isRequired) {
         String at = "queues." + queue;
-        Property.set(
-                at,
-                new QueueConfigurer(at, set).settings,
-                settings -> node.queues().configure(queue, settings));
+        Property.set(at, new QueueConfigurer(at, set).settings, settings -> {
+            MessageQueue<Bytes> target = node.queue(queue, Codec.sharedBytes());
+            try {
+                if (isRequired || node.cluster().isReady(ServiceKind.QUEUES)) {
+                    target.configure(settings);
+                    return;
+                }
+            } catch (UnavailableException | IndeterminateException away) {
+                if (isRequired) {
+                    throw away;
+                }
+            }
+            configureLater(target, settings);
+        });
+    }
+
+    private static void configureLater(MessageQueue<Bytes> queue, QueueSettings settings) {
+        var unused = queue.configureAsync(settings, CallOptions.DEFAULT).exceptionally(failure -> {
+            Throwable cause = Futures.cause(failure);
+            if (cause instanceof IndeterminateException
+                    || (cause instanceof UnavailableException away && away.isRetryable())) {
+                CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS)
+                        .execute(() -> configureLater(queue, settings));
+            } else {
+                LOG.warn("The queue '{}' didn't get its settings: {}", queue.name(), cause.getMessage());
+            }
+            return null;
+        });
     }
 }

@@ -9,6 +9,8 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.jspecify.annotations.NullMarked;
+import org.springframework.messaging.handler.annotation.Header;
+import org.springframework.messaging.handler.annotation.Headers;
 
 /**
  * Hands the messages of a queue to a method of a singleton bean.
@@ -19,13 +21,16 @@ import org.jspecify.annotations.NullMarked;
  * </pre>
  *
  * <p>The method has one parameter: the value, or its {@link Delivery}. A {@code String} is read as UTF-8,
- * {@code byte[]} and {@link Bytes} as they are, and other types by {@link Codecs#json(Type)}. The message is
- * acknowledged when the method returns, after its transaction. If it throws, the message comes again.
+ * {@code byte[]} and {@link Bytes} as they are, and other types by {@link Codecs#json(Type)}. Further parameters have
+ * Spring's {@link Header} or {@link Headers}, as in {@code ship(Order order, @Header("tenant") long tenant)}. The
+ * message is acknowledged when the method returns, after its transaction. If it throws, the message comes again.
  *
- * <p>A message that doesn't decode to the value goes at once to the dead-letter queue that the properties name. Without
- * one it counts as a failure, because another version of the application may be able to read it.
+ * <p>A message that doesn't decode to the value, or lacks a required header, goes at once to the dead-letter queue
+ * that the properties name. Without one it counts as a failure, because another version of the application may
+ * be able to read it.
  *
- * <p>All attributes take placeholders. An empty one leaves the default of {@link ConsumerOptions}.
+ * <p>All texts take placeholders and <code>#{…}</code> expressions. An empty one leaves the default of
+ * {@link ConsumerOptions}. With {@code spring.threads.virtual.enabled} the method runs on virtual threads.
  */
 @NullMarked
 @Documented
@@ -34,6 +39,20 @@ import org.jspecify.annotations.NullMarked;
 public @interface QueueListener {
     /** {@return the queue's name} */
     String value();
+
+    /** {@return the id in the {@link QueueListenerRegistry}; by default the bean's name, a dot and the method's name} */
+    String id() default "";
+
+    /** {@return whether the listener starts with the application; by default {@code sinkron.listeners.auto-startup}} */
+    String autoStartup() default "";
+
+    /**
+     * Names the exceptions that another attempt won't cure. If the method throws one, also as a cause, the message
+     * becomes a dead letter at once. A queue without a dead-letter queue drops it.
+     *
+     * @return classes, which include their subclasses
+     */
+    Class<? extends Throwable>[] noRetryFor() default {};
 
     /** {@return how many messages this instance handles at a time} */
     String concurrency() default "";

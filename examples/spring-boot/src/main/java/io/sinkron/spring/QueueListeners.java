@@ -1,62 +1,85 @@
 package io.sinkron.spring;
 
+import io.sinkron.ServiceKind;
 import io.sinkron.queue.QueueConsumer;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.Lifecycle;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.util.Assert;
 
 /** Finds the {@link QueueListener} methods. They start after all other beans, and stop before them. Thread-safe. */
 @NullMarked
-final class QueueListeners implements BeanPostProcessor, SmartLifecycle {
+final class QueueListeners implements BeanPostProcessor, SmartLifecycle, QueueListenerRegistry {
     private final ApplicationContext context;
+    private final UsedServices used;
     private final Set<Class<?>> withoutListeners = ConcurrentHashMap.newKeySet();
-    private final List<ListenerMethod> listeners = new ArrayList<>();
-    private final List<QueueConsumer> consumers = new ArrayList<>();
+    private final Map<String, Listener> listeners = new LinkedHashMap<>();
+    private boolean isProcessKept;
 
     /** Done while the listeners don't run. */
     private volatile CompletableFuture<?> stopped = CompletableFuture.completedFuture(null);
 
-    QueueListeners(ApplicationContext context) {
+    QueueListeners(ApplicationContext context, UsedServices used) {
         this.context = context;
+        this.used = used;
     }
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
         Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
         if (!withoutListeners.contains(type)) {
-            var methods = AnnotatedMethod.all(type, QueueListener.class, context.getEnvironment());
+            var methods = AnnotatedMethod.all(type, QueueListener.class, AttributeResolver.of(context));
             if (methods.isEmpty()) {
                 withoutListeners.add(type);
             }
             for (AnnotatedMethod<QueueListener> method : methods) {
-                add(ListenerMethod.of(method, bean, !context.containsBean(beanName) || context.isSingleton(beanName)));
+                boolean isSingleton = !context.containsBean(beanName) || context.isSingleton(beanName);
+                add(
+                        ListenerMethod.of(method, bean, isSingleton),
+                        beanName + "." + method.method().getName());
             }
         }
         return bean;
     }
 
-    private synchronized void add(ListenerMethod listener) {
-        listeners.add(listener);
-        if (isRunning()) {
-            subscribe(listener);
+    private synchronized void add(ListenerMethod method, String usualId) {
+        String id = method.id().isEmpty() ? usualId : method.id();
+        for (int i = 2; method.id().isEmpty() && listeners.containsKey(id); i++) {
+            id = usualId + "#" + i;
         }
+        Assert.state(
+                !listeners.containsKey(id),
+                "@QueueListener on " + method.name() + ": another listener has the id '" + id + "' too");
+        used.add(ServiceKind.QUEUES);
+        Listener listener = new Listener(method);
+        listeners.put(id, listener);
+        listener.subscribeIfWanted();
     }
 
-    private void subscribe(ListenerMethod listener) {
-        consumers.add(listener.subscribe(context));
-        if (consumers.size() == 1) {
-            // The node's threads are daemons, so an application that only listens would end with its main method.
-            Thread keeper = new Thread(stopped::join, "sinkron-listeners");
-            keeper.setDaemon(false);
-            keeper.start();
+    @Override
+    public synchronized Set<String> ids() {
+        return new TreeSet<>(listeners.keySet());
+    }
+
+    @Override
+    public synchronized Lifecycle get(String id) {
+        Listener listener = listeners.get(id);
+        if (listener == null) {
+            throw new IllegalArgumentException("No listener has the id '" + id + "'; there are " + ids());
         }
+        return listener;
     }
 
     @Override
@@ -66,7 +89,7 @@ final class QueueListeners implements BeanPostProcessor, SmartLifecycle {
         }
         stopped = new CompletableFuture<>();
         try {
-            List.copyOf(listeners).forEach(this::subscribe);
+            List.copyOf(listeners.values()).forEach(Listener::subscribeIfWanted);
         } catch (RuntimeException | Error failed) {
             stop();
             throw failed;
@@ -76,13 +99,13 @@ final class QueueListeners implements BeanPostProcessor, SmartLifecycle {
     /** Closes the consumers side by side, so that none begins a message while another one's handlers are awaited. */
     @Override
     public void stop() {
-        List<QueueConsumer> closing;
+        List<QueueConsumer> closing = new ArrayList<>();
         CompletableFuture<?> running;
         synchronized (this) {
-            closing = List.copyOf(consumers);
-            consumers.clear();
+            listeners.values().forEach(listener -> closing.addAll(listener.takeConsumer()));
             running = stopped;
             stopped = CompletableFuture.completedFuture(null);
+            isProcessKept = false;
         }
         try {
             closing.stream()
@@ -98,5 +121,65 @@ final class QueueListeners implements BeanPostProcessor, SmartLifecycle {
     @Override
     public boolean isRunning() {
         return !stopped.isDone();
+    }
+
+    /** The node's threads are daemons, so an application that only listens would end with its main method. */
+    private void keepProcess() {
+        if (!isProcessKept) {
+            isProcessKept = true;
+            Thread keeper = new Thread(stopped::join, "sinkron-listeners");
+            keeper.setDaemon(false);
+            keeper.start();
+        }
+    }
+
+    /** Guarded by the outer object. */
+    private final class Listener implements Lifecycle {
+        private final ListenerMethod method;
+        private boolean isWanted;
+        private @Nullable QueueConsumer consumer;
+
+        Listener(ListenerMethod method) {
+            this.method = method;
+            this.isWanted = method.startsByItself();
+        }
+
+        void subscribeIfWanted() {
+            if (isWanted && consumer == null && QueueListeners.this.isRunning()) {
+                consumer = method.subscribe(context);
+                keepProcess();
+            }
+        }
+
+        List<QueueConsumer> takeConsumer() {
+            QueueConsumer taken = consumer;
+            consumer = null;
+            return taken == null ? List.of() : List.of(taken);
+        }
+
+        @Override
+        public void start() {
+            synchronized (QueueListeners.this) {
+                isWanted = true;
+                subscribeIfWanted();
+            }
+        }
+
+        @Override
+        public void stop() {
+            List<QueueConsumer> closing;
+            synchronized (QueueListeners.this) {
+                isWanted = false;
+                closing = takeConsumer();
+            }
+            closing.forEach(QueueConsumer::close);
+        }
+
+        @Override
+        public boolean isRunning() {
+            synchronized (QueueListeners.this) {
+                return consumer != null;
+            }
+        }
     }
 }

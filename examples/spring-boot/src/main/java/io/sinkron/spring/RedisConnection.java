@@ -3,8 +3,10 @@ package io.sinkron.spring;
 import io.sinkron.Sinkron;
 import io.sinkron.redis.RedisOptions;
 import io.sinkron.redis.RedisStores;
+import java.io.File;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** Gives a member its stores in Redis. Loaded only if the properties name one, so the store may be excluded. */
 @NullMarked
@@ -29,13 +31,15 @@ final class RedisConnection {
     }
 
     /** Returns the connection, to be closed if no node takes it over. */
-    static Runnable connect(SinkronProperties.Redis set, Sinkron.Builder builder) {
+    static Runnable connect(SinkronProperties.Redis set, @Nullable File dataDirectory, Sinkron.Builder builder) {
         RedisOptions options = new RedisConnection(set).options;
         if (set.uri() == null) {
             throw Property.wrong("redis.uri", "the other properties of Redis need it, such as redis://localhost:6379");
         }
         try {
-            RedisStores stores = RedisStores.connect(set.uri(), options);
+            RedisStores stores = dataDirectory == null
+                    ? RedisStores.connect(set.uri(), options)
+                    : RedisStores.connect(set.uri(), options, dataDirectory.toPath());
             builder.queueStore(stores.queueStore()).memoryStore(stores.memoryStore());
             return stores::close;
         } catch (IOException | IllegalArgumentException refused) {

@@ -21,7 +21,11 @@ import org.springframework.scheduling.annotation.Scheduled;
  * <p>The ticks of {@code cron} are its times. With {@code fixedRate} or {@code fixedDelay}, each interval of that length
  * since 1970 is a tick. A call counts for the latest tick that is due, also if its timer is late or the application
  * makes it. It does nothing if that tick or a later one has begun, or while the job of an earlier one runs. A tick
- * whose job fails is not repeated.
+ * whose job fails is not repeated, but Spring's {@code @Retryable} makes its attempts within the tick.
+ *
+ * <p>A call waits up to a minute for a cluster that is away. It skips a tick that is more than five minutes ahead of the
+ * members' wall clocks. Each run and each skip is logged under this annotation's name, and counted by the observation
+ * {@code sinkron.job}.
  *
  * @see LockOperations#runOnce(String, long, Consumer)
  * @see CurrentLock
@@ -34,7 +38,7 @@ public @interface RunOnce {
     /**
      * Names the job and its lock.
      *
-     * @return a name or a placeholder; by default the names of the class and the method, which a refactoring changes
+     * @return a name, a placeholder or a <code>#{…}</code> expression; by default the names of the class and the method, which a refactoring changes
      */
     String value() default "";
 }

@@ -1,41 +1,179 @@
 package io.sinkron.spring;
 
+import io.micrometer.observation.Observation;
+import io.sinkron.IndeterminateException;
 import io.sinkron.Sinkron;
-import java.util.concurrent.atomic.AtomicReference;
+import io.sinkron.SinkronException;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockRequest;
+import io.sinkron.lock.LockTimeoutException;
+import io.sinkron.lock.NotHolderException;
+import io.sinkron.lock.SessionExpiredException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.env.Environment;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.framework.Advised;
+import org.springframework.context.ApplicationContext;
 
-/** Runs {@link RunOnce} methods. */
+/** Runs {@link RunOnce} methods, and logs and counts how each call ends. */
 @NullMarked
 final class RunOnceInterceptor implements MethodInterceptor {
+    /** How long a call waits for a cluster that is away. */
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    /** How far a tick may be ahead of the members' wall clocks. A cron's tick is due up to a minute early. */
+    private static final Duration MAX_LEAD = Duration.ofMinutes(5);
+
+    private static final Logger LOG = LoggerFactory.getLogger(RunOnce.class);
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
     private final Supplier<Sinkron> node;
+    private final Observations observations;
     private final Function<MethodInvocation, ScheduledJob> jobs;
 
-    RunOnceInterceptor(Environment environment, Supplier<Sinkron> node) {
+    /** The names are the values of the tag {@code outcome}. */
+    private enum Outcome {
+        RAN,
+        FAILED,
+        TAKEN,
+        BUSY,
+        AHEAD,
+        UNAVAILABLE
+    }
+
+    RunOnceInterceptor(ApplicationContext context, Supplier<Sinkron> node) {
         this.node = node;
-        this.jobs = AnnotatedMethod.byCall(RunOnce.class, environment, ScheduledJob::of);
+        this.observations = new Observations(context);
+        this.jobs = AnnotatedMethod.byCall(RunOnce.class, AttributeResolver.of(context), ScheduledJob::of);
+    }
+
+    /** Spring puts its retries outside of all other advice, where each further attempt would find the tick used. */
+    static void encloseRetries(Advised proxy) {
+        int retries = -1;
+        Advisor[] advisors = proxy.getAdvisors();
+        for (int i = 0; i < advisors.length; i++) {
+            Advice advice = advisors[i].getAdvice();
+            if (retries < 0 && advice.getClass().getName().contains("Retry")) {
+                retries = i;
+            } else if (retries >= 0 && advice instanceof RunOnceInterceptor) {
+                proxy.removeAdvisor(i);
+                proxy.addAdvisor(retries, advisors[i]);
+            }
+        }
     }
 
     @Override
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
         ScheduledJob job = jobs.apply(call);
-        AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
-        node.get().locks().runOnce(job.name(), job.tick(System.currentTimeMillis()), lock -> {
+        Run run = new Run(call, job.name(), job.tick(System.currentTimeMillis()));
+        Observation observation = observations.job(job.name());
+        observation.observeChecked(() -> {
             try {
-                CurrentLock.proceed(call, lock, CurrentLock.owner());
-            } catch (Throwable failed) {
-                thrown.set(failed);
+                run.runOrSkip();
+            } finally {
+                observation.lowCardinalityKeyValue("outcome", run.outcome.name().toLowerCase(Locale.ROOT));
             }
         });
-        Throwable failed = thrown.get();
-        if (failed != null) {
-            throw failed;
-        }
         return null;
+    }
+
+    /** One call of a job. */
+    private final class Run {
+        private final MethodInvocation call;
+        private final String job;
+        private final Instant tick;
+        private Outcome outcome = Outcome.UNAVAILABLE;
+        private boolean hasBegun;
+        private @Nullable Throwable thrown;
+
+        Run(MethodInvocation call, String job, long tickMillis) {
+            this.call = call;
+            this.job = job;
+            this.tick = Instant.ofEpochMilli(tickMillis);
+        }
+
+        void runOrSkip() throws Throwable {
+            long end = System.nanoTime() + PATIENCE.toNanos();
+            while (true) {
+                try {
+                    attempt();
+                    break;
+                } catch (SinkronException failed) {
+                    if (hasBegun) {
+                        throw thrown != null ? thrown : failed;
+                    }
+                    if (failed instanceof LockTimeoutException) {
+                        skip(Outcome.BUSY, "an earlier run still holds its lock");
+                        break;
+                    }
+                    if (!mayPass(failed) || System.nanoTime() - end > 0) {
+                        LOG.warn("Job '{}' skips its tick {}: {}", job, tick, failed.getMessage());
+                        throw failed;
+                    }
+                    LockSupport.parkNanos(PAUSE_NANOS);
+                }
+            }
+            if (thrown != null) {
+                throw thrown;
+            }
+        }
+
+        private void attempt() {
+            Instant members = MemberClocks.median(node.get().cluster().status(), System.currentTimeMillis());
+            if (tick.isAfter(members.plus(MAX_LEAD))) {
+                // No other instance could run the job until that time has come.
+                outcome = Outcome.AHEAD;
+                LOG.warn(
+                        "Job '{}' skips its tick {}: it is more than {} min ahead of the members' clocks, which show {}."
+                                + " Check this machine's clock",
+                        job,
+                        tick,
+                        MAX_LEAD.toMinutes(),
+                        members);
+            } else if (!node.get().locks().runOnce(LockRequest.exclusive(job), tick.toEpochMilli(), this::run)) {
+                skip(Outcome.TAKEN, "another call has begun this tick or a later one");
+            }
+        }
+
+        private void run(LockHandle lock) {
+            hasBegun = true;
+            long began = System.nanoTime();
+            try {
+                CurrentLock.proceed(call, lock, CurrentLock.owner());
+                outcome = Outcome.RAN;
+                long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+                LOG.info("Job '{}' has run for its tick {} in {} ms", job, tick, millis);
+            } catch (Throwable failed) {
+                outcome = Outcome.FAILED;
+                thrown = failed;
+                LOG.warn("Job '{}' has failed, and its tick {} is used: {}", job, tick, failed.toString());
+            }
+        }
+
+        private void skip(Outcome reason, String text) {
+            outcome = reason;
+            LOG.info("Job '{}' skips its tick {}: {}", job, tick, text);
+        }
+
+        /** The cluster gives the tick of such a call back, and other instances may have skipped it meanwhile. */
+        private boolean mayPass(SinkronException failure) {
+            boolean isOutage = failure.isRetryable()
+                    || failure instanceof IndeterminateException
+                    || failure instanceof SessionExpiredException
+                    || failure instanceof NotHolderException;
+            return isOutage && !Thread.currentThread().isInterrupted();
+        }
     }
 }

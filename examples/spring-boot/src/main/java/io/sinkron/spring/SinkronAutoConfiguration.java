@@ -1,31 +1,40 @@
 package io.sinkron.spring;
 
+import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
+import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.interceptor.CacheAspectSupport;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 
 /**
  * Starts a node from the properties below {@code sinkron}, and connects it to Spring. The application's own beans
- * replace the {@link Sinkron}, the {@link Codecs} and the {@link CacheManager}.
+ * replace the {@link Sinkron}, the {@link Codecs}, the {@link QueueSender} and the {@link CacheManager}. With
+ * {@code sinkron.enabled=false} none of this applies.
  */
 @NullMarked
 @AutoConfiguration(
@@ -34,6 +43,7 @@ import org.springframework.core.env.Environment;
             "org.springframework.boot.autoconfigure.cache.CacheAutoConfiguration",
             "org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration"
         })
+@ConditionalOnBooleanProperty(name = "sinkron.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(SinkronProperties.class)
 @Import({AnnotationConfiguration.class, OptionalConfiguration.class})
 public final class SinkronAutoConfiguration {
@@ -51,10 +61,12 @@ public final class SinkronAutoConfiguration {
 
     @Bean
     @Lazy(false)
-    InitializingBean sinkronQueues(Sinkron node, SinkronProperties properties, BeanFactory beans) {
+    InitializingBean sinkronQueues(Sinkron node, SinkronProperties properties, ApplicationContext beans) {
         return () -> {
             node.queues().observeSends(new Observations(beans));
-            properties.queues().forEach((queue, options) -> QueueConfigurer.configure(node, queue, options));
+            PropertyKeys.asWritten("queues", properties.queues(), beans.getEnvironment())
+                    .forEach(
+                            (queue, options) -> QueueConfigurer.configure(node, queue, options, properties.required()));
         };
     }
 
@@ -71,14 +83,24 @@ public final class SinkronAutoConfiguration {
     }
 
     @Bean
-    NodeHealth sinkronHealth(Sinkron node) {
-        return new NodeHealth(node);
+    @ConditionalOnMissingBean
+    QueueSender sinkronQueueSender(Sinkron node, Codecs codecs, SinkronProperties properties) {
+        return new TransactionalSender(node, codecs, properties.required());
+    }
+
+    @Bean
+    NodeHealth sinkronHealth(Sinkron node, SinkronProperties properties, UsedServices used) {
+        Set<ServiceKind> named = properties.required() ? properties.readiness() : Set.of();
+        return new NodeHealth(node, named != null ? () -> named : used::all);
     }
 
     @Bean
     @ConditionalOnMissingBean(ApplicationAvailability.class)
-    NodeAvailability applicationAvailability(NodeHealth health) {
-        return new NodeAvailability(health);
+    NodeAvailability applicationAvailability(
+            NodeHealth health,
+            SinkronProperties properties,
+            @Value(OptionalConfiguration.IS_HEALTH_ON) boolean isHealthOn) {
+        return new NodeAvailability(health, isHealthOn && properties.required());
     }
 
     /** Applies with {@code @EnableCaching}, unless the application chooses another cache by a bean or by a type. */
@@ -88,8 +110,17 @@ public final class SinkronAutoConfiguration {
     @ConditionalOnProperty(name = "spring.cache.type", havingValue = "sinkron", matchIfMissing = true)
     static class Caches {
         @Bean
-        SinkronCacheManager cacheManager(Sinkron node, Codecs codecs, SinkronProperties properties) {
-            return new SinkronCacheManager(node, codecs, properties);
+        SinkronCacheManager cacheManager(
+                Sinkron node, Codecs codecs, SinkronProperties properties, Environment environment, UsedServices used) {
+            used.add(ServiceKind.CACHES);
+            return new SinkronCacheManager(
+                    node, codecs, new CacheSettings(properties, environment), properties.required());
+        }
+
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static Advisor sinkronAsyncCacheAdvisor() {
+            return AsyncCacheCall.advisor(AnnotationConfiguration.ORDER + 2);
         }
 
         /** A bean of its own, because an aspect's configurer may ask for the manager. */

@@ -1,116 +1,122 @@
 package io.sinkron.spring;
 
 import io.sinkron.Bytes;
-import io.sinkron.CallOptions;
-import io.sinkron.Codec;
-import io.sinkron.StateFullException;
 import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CoherentCache;
-import io.sinkron.cache.LoadFailedException;
-import io.sinkron.cache.PutOptions;
-import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockService;
-import java.lang.reflect.Type;
-import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.cache.Cache;
+import org.springframework.cache.interceptor.CacheAspectSupport;
+import org.springframework.cache.interceptor.CacheErrorHandler;
 import org.springframework.cache.interceptor.CacheEvictOperation;
 import org.springframework.cache.interceptor.CacheOperationInvocationContext;
 import org.springframework.cache.interceptor.CacheableOperation;
-import org.springframework.core.ResolvableType;
+import org.springframework.cache.support.SimpleValueWrapper;
 
 /**
- * A coherent cache behind Spring's interface.
- *
- * <p>Spring stores a loaded value with a plain {@code put}, which would undo an eviction that came during the load. So
- * each call of a {@code @Cacheable} method gets a view of its own. On a miss the view writes a mark, or finds that of
- * another load, and its {@code put} replaces only that version. An eviction or a write removes the mark.
+ * A {@link CacheStore} behind Spring's interface. Each operation of each call of an annotated method gets a view of its
+ * own. The view knows the method's type, and carries the miss of a {@code @Cacheable} method to its {@code put}.
  */
 @NullMarked
 final class SinkronCache implements Cache {
-    /** The longest load that is stored, and the life of a mark whose load has failed. */
-    private static final Duration MARK_LIFE = Duration.ofMinutes(10);
+    private static final Logger LOG = LoggerFactory.getLogger(SinkronCache.class);
 
-    /** The version of a miss whose value isn't stored, because a full cluster had no room for the mark. */
-    private static final long UNMARKED = 0;
-
-    /** How often a synchronized read waits for a load that brings nothing, before it loads for itself. */
-    private static final int MAX_WAITS = 3;
-
-    private final CoherentCache<String, Bytes> entries;
-    private final LockService locks;
-    private final CacheValues values;
-    private final Supplier<@Nullable Type> type;
+    private final CacheStore store;
+    private final SyncLoads syncLoads;
+    private final CacheCounters counters;
+    private final @Nullable ValueType declared;
     private final boolean isLoad;
-    private volatile @Nullable Miss miss;
+    private final @Nullable Async async;
+    private volatile CacheStore.@Nullable Miss miss;
 
-    private record Miss(String key, long version) {}
+    private record Async(AsyncCacheCall call, CacheErrorHandler errors) {}
 
-    SinkronCache(CoherentCache<String, Bytes> entries, LockService locks, CacheValues values) {
-        this(entries, locks, values, values::usualType, false);
+    SinkronCache(CacheStore store, LockService locks) {
+        this.store = store;
+        this.syncLoads = new SyncLoads(store, locks);
+        this.counters = new CacheCounters();
+        this.declared = null;
+        this.isLoad = false;
+        this.async = null;
     }
 
-    private SinkronCache(
-            CoherentCache<String, Bytes> entries,
-            LockService locks,
-            CacheValues values,
-            Supplier<@Nullable Type> type,
-            boolean isLoad) {
-        this.entries = entries;
-        this.locks = locks;
-        this.values = values;
-        this.type = type;
+    private SinkronCache(SinkronCache of, @Nullable ValueType declared, boolean isLoad, @Nullable Async async) {
+        this.store = of.store;
+        this.syncLoads = of.syncLoads;
+        this.counters = of.counters;
+        this.declared = declared;
         this.isLoad = isLoad;
+        this.async = async;
     }
 
     /** Returns the view for one operation of one call of an annotated method. */
-    Cache viewFor(CacheOperationInvocationContext<?> call) {
-        if (call.getOperation() instanceof CacheEvictOperation) {
-            return this;
-        }
-        Type declared = values.typeOf(call.getMethod(), AopProxyUtils.ultimateTargetClass(call.getTarget()));
-        boolean isCacheable = call.getOperation() instanceof CacheableOperation;
-        if (isCacheable) {
-            // Fails at the first call and not only at the first hit.
-            values.codec(declared);
-        }
-        return new SinkronCache(entries, locks, values, () -> declared, isCacheable);
+    Cache viewFor(CacheOperationInvocationContext<?> call, CacheAspectSupport aspect) {
+        ValueType type = call.getOperation() instanceof CacheEvictOperation
+                ? null
+                : store.values().typeOf(call.getMethod(), AopProxyUtils.ultimateTargetClass(call.getTarget()));
+        AsyncCacheCall later = AsyncCacheCall.current(call.getMethod());
+        return new SinkronCache(
+                this,
+                type,
+                call.getOperation() instanceof CacheableOperation,
+                later == null ? null : new Async(later, aspect.getErrorHandler()));
+    }
+
+    private ValueType type() {
+        return declared != null ? declared : store.values().usualType();
+    }
+
+    CacheCounters counters() {
+        return counters;
     }
 
     @Override
     public String getName() {
-        return entries.name();
+        return store.entries().name();
     }
 
     @Override
-    public Object getNativeCache() {
-        return entries;
+    public CoherentCache<String, Bytes> getNativeCache() {
+        return store.entries();
     }
+
+    // Reads
 
     @Override
     public @Nullable ValueWrapper get(Object key) {
         String text = KeyTexts.of(key);
-        Optional<CacheEntry<Bytes>> entry = entries.getEntry(text);
-        ValueWrapper found = decode(entry);
+        PendingWrites pending = PendingWrites.of(store);
+        if (pending != null && pending.hides(text)) {
+            return counted(null);
+        }
+        if (async != null && isLoad && AsyncCacheCall.isOnEventLoop()) {
+            return counted(getWithoutWaiting(key, text, async));
+        }
+        Optional<CacheEntry<Bytes>> entry = store.read(text);
+        ValueWrapper found = store.value(text, entry, type());
+        if (found == null && isLoad && pending != null) {
+            found = pending.loaded(text, entry, type());
+        }
         if (found == null && isLoad) {
-            try {
-                miss = new Miss(
-                        text,
-                        entry.isPresent() ? entry.get().version() : entries.put(text, CacheValues.LOADING, MARK_LIFE));
-            } catch (StateFullException full) {
-                miss = new Miss(text, UNMARKED);
-            }
+            miss = Futures.join(store.mark(text, entry)).orElse(null);
+        }
+        return counted(found);
+    }
+
+    /** Spring reads for a suspending function as for a blocking one. An entry that must be fetched counts as a miss. */
+    private @Nullable ValueWrapper getWithoutWaiting(Object key, String text, Async later) {
+        ValueWrapper found = store.value(text, store.readLocal(text), type());
+        if (found == null) {
+            add(later, find(text), (errors, failure) -> errors.handleCacheGetError(failure, this, key));
         }
         return found;
     }
@@ -118,164 +124,159 @@ final class SinkronCache implements Cache {
     @Override
     public CompletableFuture<@Nullable ValueWrapper> retrieve(Object key) {
         String text = KeyTexts.of(key);
-        return entries.getAsync(text, options()).thenCompose(entry -> {
-            ValueWrapper found = decode(entry);
+        PendingWrites pending = PendingWrites.of(store);
+        if (pending != null && pending.hides(text)) {
+            return CompletableFuture.completedFuture(counted(null));
+        }
+        CompletableFuture<@Nullable ValueWrapper> found =
+                async == null ? find(text) : async.call().steps().thenCompose(evicted -> find(text));
+        return found.thenApply(this::counted);
+    }
+
+    /** Reads a key, and on the miss of a {@code @Cacheable} method begins its load. */
+    private CompletableFuture<@Nullable ValueWrapper> find(String key) {
+        return store.readAsync(key).thenCompose(entry -> {
+            ValueWrapper found = store.value(key, entry, type());
             if (found != null || !isLoad) {
                 return CompletableFuture.completedFuture(found);
             }
-            CompletableFuture<Long> mark = entry.isPresent()
-                    ? CompletableFuture.completedFuture(entry.get().version())
-                    : unlessFull(
-                            entries.putAsync(
-                                    text, CacheValues.LOADING, PutOptions.DEFAULT.living(MARK_LIFE), options()),
-                            UNMARKED);
-            return mark.thenApply(version -> {
-                miss = new Miss(text, version);
+            return store.mark(key, entry).thenApply(marked -> {
+                miss = marked.orElse(null);
                 return null;
             });
         });
     }
 
-    @Override
-    public <T> @Nullable T get(Object key, @Nullable Class<T> required) {
-        Type usual = type.get();
-        boolean isUsual = required == null
-                || (usual != null
-                        && required.isAssignableFrom(
-                                ResolvableType.forType(usual).toClass()));
-        Codec<Object> codec = values.codec(isUsual ? usual : required);
-        Bytes stored = entries.get(KeyTexts.of(key)).orElse(CacheValues.LOADING);
-        try {
-            return stored.equals(CacheValues.LOADING) ? null : cast(codec.decode(stored.array()));
-        } catch (Exception failed) {
-            throw new IllegalStateException("The value in cache '" + getName() + "' is no " + required, failed);
-        }
+    private @Nullable ValueWrapper counted(@Nullable ValueWrapper found) {
+        (found != null ? counters.hits() : counters.misses()).increment();
+        return found;
     }
 
+    @Override
+    public <T> @Nullable T get(Object key, @Nullable Class<T> required) {
+        String text = KeyTexts.of(key);
+        PendingWrites pending = PendingWrites.of(store);
+        Optional<CacheEntry<Bytes>> entry =
+                pending != null && pending.hides(text) ? Optional.empty() : store.read(text);
+        ValueWrapper found = store.value(text, entry, type());
+        Object value = found == null ? null : found.get();
+        boolean fits = found != null && (value == null || required == null || required.isInstance(value));
+        if (!fits && required != null) {
+            if (entry.isPresent() && CacheStore.isShared(entry.get().value())) {
+                found = new SimpleValueWrapper(
+                        store.values().decodeAs(required, entry.get().value()));
+            } else if (found != null) {
+                throw new IllegalStateException("The value in cache '" + getName() + "' is no " + required);
+            }
+        }
+        return cast(counted(found));
+    }
+
+    // Synchronized loads
+
+    /** A transaction can't hand its value to others before the commit, so it doesn't make them wait. */
     @Override
     public <T> @Nullable T get(Object key, Callable<T> loader) {
         String text = KeyTexts.of(key);
-        Type loaded = type.get();
-        values.codec(loaded);
-        AtomicBoolean hasLoaded = new AtomicBoolean();
-        for (int i = 0; i < MAX_WAITS; i++) {
-            try {
-                Bytes stored = Objects.requireNonNull(entries.get(text, absent -> {
-                    hasLoaded.set(true);
-                    return values.encode(loaded, loader.call());
-                }));
-                ValueWrapper found = values.decode(loaded, stored);
-                if (found != null) {
-                    return cast(found.get());
+        Supplier<ValueWrapper> plainly = () -> {
+            SinkronCache view = new SinkronCache(this, declared, true, null);
+            ValueWrapper found = view.get(key);
+            if (found == null) {
+                try {
+                    found = new SimpleValueWrapper(loader.call());
+                } catch (Exception failed) {
+                    throw new ValueRetrievalException(key, loader, failed);
                 }
-                entries.getEntry(text)
-                        .filter(entry -> entry.value().equals(stored))
-                        .ifPresent(entry -> entries.removeIfVersion(text, entry.version()));
-            } catch (LoadFailedException failed) {
-                // Another caller's failure arrives as a text, but this caller expects the method's own exception.
-                if (hasLoaded.get()) {
-                    Throwable cause = failed.getCause();
-                    throw new ValueRetrievalException(
-                            key, loader, cause == null || cause instanceof TimeoutException ? failed : cause);
-                }
+                view.put(key, found.get());
             }
+            return found;
+        };
+        if (Transactions.current() != null) {
+            return cast(plainly.get());
         }
-        try {
-            return loader.call();
-        } catch (Exception failed) {
-            throw new ValueRetrievalException(key, loader, failed);
+        ValueWrapper found = store.value(text, store.read(text), type());
+        if (found != null || store.isBypassed()) {
+            return cast(found != null ? counted(found) : plainly.get());
         }
+        Callable<T> countedLoader = () -> {
+            counters.misses().increment();
+            T value = loader.call();
+            counters.puts().increment();
+            return value;
+        };
+        return cast(syncLoads.load(text, type(), countedLoader, plainly));
     }
 
-    /** The cache's own loads block a thread, so callers that wait for this one wait for a lock. */
     @Override
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
         String text = KeyTexts.of(key);
-        LockRequest load = LockRequest.exclusive("spring-cache/" + getName() + "/" + text)
-                .maxWait(entries.config().loadTimeout());
-        SinkronCache view = new SinkronCache(entries, locks, values, type, true);
-        Supplier<CompletableFuture<T>> loadIfAbsent = () -> view.retrieve(key)
-                .thenCompose(
-                        found -> found != null ? completed(found) : loader.get().thenCompose(view::fillAsync));
-        return entries.getAsync(text, options()).thenCompose(entry -> {
-            ValueWrapper found = decode(entry);
-            return found != null ? completed(found) : locks.withLockAsync(load, lock -> loadIfAbsent.get());
+        SinkronCache view = new SinkronCache(this, declared, true, null);
+        Supplier<CompletableFuture<T>> plainly = () -> view.find(text)
+                .thenCompose(found -> counted(found) != null
+                        ? CompletableFuture.<T>completedFuture(cast(found))
+                        : loader.get().thenCompose(value -> view.fill(value).thenApply(done -> value)));
+        PendingWrites pending = PendingWrites.of(store);
+        if (pending != null && pending.hides(text)) {
+            counters.misses().increment();
+            return loader.get();
+        }
+        return store.readAsync(text).thenCompose(entry -> {
+            ValueWrapper found = store.value(text, entry, type());
+            return found != null
+                    ? CompletableFuture.<T>completedFuture(cast(counted(found)))
+                    : syncLoads.inTurn(text, plainly);
         });
     }
 
-    private <T> CompletableFuture<T> fillAsync(T value) {
-        Miss missed = miss;
-        if (missed == null || missed.version() == UNMARKED) {
-            return CompletableFuture.completedFuture(value);
-        }
-        Bytes stored = values.encode(type.get(), value);
-        return unlessFull(
-                        entries.replaceIfVersionAsync(
-                                missed.key(), missed.version(), stored, PutOptions.DEFAULT, options()),
-                        OptionalLong.empty())
-                .thenApply(version -> value);
-    }
+    // Writes
 
-    private void fill(@Nullable Object value) {
-        Miss missed = miss;
-        if (missed != null && missed.version() != UNMARKED) {
-            try {
-                entries.replaceIfVersion(missed.key(), missed.version(), values.encode(type.get(), value));
-            } catch (StateFullException full) {
-                // The caller has its value all the same.
-            }
-        }
-    }
-
-    /** Within a transaction, removes the entry at once and writes the value after the commit. */
+    /** Within a transaction, the entry is evicted at once, and the value is written after the commit. */
     @Override
     public void put(Object key, @Nullable Object value) {
+        BiConsumer<CacheErrorHandler, RuntimeException> onFailure =
+                (errors, failure) -> errors.handleCachePutError(failure, this, key, value);
         if (isLoad) {
-            fill(value);
+            await(fill(value), onFailure);
             return;
         }
+        counters.puts().increment();
         String text = KeyTexts.of(key);
-        try {
-            Bytes stored = values.encode(writtenType(value), value);
-            Consumer<Boolean> afterEnd = committed -> {
-                entries.remove(text);
-                if (committed) {
-                    entries.put(text, stored);
-                }
-            };
-            if (Transactions.join(() -> {}, afterEnd)) {
-                entries.remove(text);
-            } else {
-                entries.put(text, stored);
-            }
-        } catch (IllegalArgumentException | StateFullException unfit) {
-            // The old value is outdated, even if the new one can't be stored.
-            entries.remove(text);
-            throw unfit;
+        PendingWrites pending = PendingWrites.of(store);
+        if (pending != null) {
+            pending.put(text, type(), value);
         }
+        await(pending != null ? store.evictEarly(text) : store.put(text, store.encode(type(), value)), onFailure);
     }
 
+    private CompletableFuture<Boolean> fill(@Nullable Object value) {
+        CacheStore.Miss missed = miss;
+        if (missed == null) {
+            return CompletableFuture.completedFuture(false);
+        }
+        counters.puts().increment();
+        PendingWrites pending = PendingWrites.of(store);
+        if (pending == null) {
+            return store.fill(missed, store.encode(type(), value));
+        }
+        pending.load(missed, type(), value);
+        return CompletableFuture.completedFuture(false);
+    }
+
+    /** Acts at once within a transaction, too, as Spring's own transaction-aware caches do. */
     @Override
     public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
         String text = KeyTexts.of(key);
-        Bytes stored = values.encode(writtenType(value), value);
         while (true) {
-            Optional<CacheEntry<Bytes>> entry = entries.getEntry(text);
-            ValueWrapper found = decode(entry);
-            boolean isDone = found != null
-                    || (entry.isPresent()
-                            ? entries.replaceIfVersion(text, entry.get().version(), stored)
-                            : entries.putIfAbsent(text, stored).isEmpty());
-            if (isDone) {
+            Optional<CacheEntry<Bytes>> entry = store.read(text);
+            ValueWrapper found = store.value(text, entry, type());
+            if (found != null) {
                 return found;
             }
+            if (Futures.join(store.putIfUnchanged(text, entry, store.encode(type(), value)))) {
+                counters.puts().increment();
+                return null;
+            }
         }
-    }
-
-    /** A cache may hold values of other types than its usual one; these are written as their own class. */
-    private @Nullable Type writtenType(@Nullable Object value) {
-        Type usual = type.get();
-        return usual != null && ResolvableType.forType(usual).toClass().isInstance(value) ? usual : null;
     }
 
     @Override
@@ -283,41 +284,57 @@ final class SinkronCache implements Cache {
         evictIfPresent(key);
     }
 
-    /** Until a transaction ends, others load what it replaces. So the entry is removed at its end again. */
     @Override
     public boolean evictIfPresent(Object key) {
-        String text = KeyTexts.of(key);
-        Transactions.join(() -> {}, committed -> entries.remove(text));
-        return entries.remove(text);
+        return await(remove(KeyTexts.of(key)), (errors, failure) -> errors.handleCacheEvictError(failure, this, key));
     }
 
     @Override
     public void clear() {
-        Transactions.join(() -> {}, committed -> entries.invalidateAll());
-        entries.invalidateAll();
+        await(remove(null), (errors, failure) -> errors.handleCacheClearError(failure, this));
     }
 
-    private @Nullable ValueWrapper decode(Optional<CacheEntry<Bytes>> entry) {
-        return entry.isEmpty() ? null : values.decode(type.get(), entry.get().value());
+    private CompletableFuture<Boolean> remove(@Nullable String key) {
+        PendingWrites pending = PendingWrites.of(store);
+        if (pending == null) {
+            return store.evict(key);
+        }
+        pending.evict(key);
+        return store.evictEarly(key);
     }
 
-    private CallOptions options() {
-        return CallOptions.DEFAULT.within(entries.config().timeout());
+    /** Waits for a write where the thread may block, and returns its result; elsewhere returns false. */
+    private boolean await(CompletableFuture<Boolean> write, BiConsumer<CacheErrorHandler, RuntimeException> onFailure) {
+        if (async != null) {
+            add(async, write, onFailure);
+        } else if (AsyncCacheCall.isOnEventLoop()) {
+            var unused = write.exceptionally(failure -> {
+                LOG.warn(
+                        "A write of cache '{}' has failed: {}",
+                        getName(),
+                        Futures.cause(failure).toString());
+                return false;
+            });
+        } else {
+            return Futures.join(write);
+        }
+        return false;
     }
 
-    private static <R> CompletableFuture<R> unlessFull(CompletableFuture<R> write, R otherwise) {
-        return write.exceptionallyCompose(
-                failure -> failure instanceof StateFullException || failure.getCause() instanceof StateFullException
-                        ? CompletableFuture.completedFuture(otherwise)
-                        : CompletableFuture.failedFuture(failure));
-    }
-
-    private static <T> CompletableFuture<T> completed(ValueWrapper found) {
-        return CompletableFuture.completedFuture(cast(found.get()));
+    private static void add(
+            Async later, CompletableFuture<?> step, BiConsumer<CacheErrorHandler, RuntimeException> onFailure) {
+        later.call().add(step.handle((done, failure) -> {
+            if (failure != null) {
+                Throwable cause = Futures.cause(failure);
+                onFailure.accept(
+                        later.errors(), cause instanceof RuntimeException own ? own : new IllegalStateException(cause));
+            }
+            return true;
+        }));
     }
 
     @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // as in Spring's interface
-    private static <T> @Nullable T cast(@Nullable Object value) {
-        return (T) value;
+    private static <T> @Nullable T cast(@Nullable ValueWrapper found) {
+        return found == null ? null : (T) found.get();
     }
 }

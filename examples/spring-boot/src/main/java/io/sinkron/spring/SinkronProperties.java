@@ -1,5 +1,6 @@
 package io.sinkron.spring;
 
+import io.sinkron.ServiceKind;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.Durability;
 import io.sinkron.cache.PartitionPolicy;
@@ -11,6 +12,7 @@ import java.io.File;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -21,6 +23,9 @@ import org.springframework.util.unit.DataSize;
  * The properties below {@code sinkron}. One that isn't set leaves the library's default. The texts of the parameters
  * become the metadata for IDEs, so they are plain text.
  *
+ * @param enabled Whether the starter is on. If it is off, there is no node, and Sinkron's annotations do nothing.
+ * @param required Whether the application needs the cluster to start and to be ready.
+ * @param readiness The services that readiness follows. By default those that the application uses.
  * @param node This node's name, the same over restarts. Required for a member.
  * @param cluster The cluster's name, the same on all nodes.
  * @param members The founders of the cluster as name=host:port, the same on all nodes.
@@ -36,6 +41,7 @@ import org.springframework.util.unit.DataSize;
  * @param weight This member's share of queues and cache keys.
  * @param lockTimeToLive How long a dead node keeps its locks and messages.
  * @param electionTimeout The leader's silence after which a new cluster elects another one.
+ * @param earlyElections Whether a leader whose connections have closed is replaced after a third of the election timeout.
  * @param leaseDuration A member's silence after which a new cluster takes over its queues and cache keys.
  * @param leaseReads Whether a leader answers reads without a round trip, relying on the clocks' drift.
  * @param upgradeDelay How long all members run a new release before the feature level rises.
@@ -50,10 +56,15 @@ import org.springframework.util.unit.DataSize;
  * @param redis A Redis for queues and the main memory of caches.
  * @param queues Settings of queues by name, applied at each start.
  * @param caches Options of caches by name.
+ * @param cacheDefaults Options of all caches, as far as a cache doesn't set its own.
+ * @param listeners Options of all queue listeners.
  */
 @NullMarked
 @ConfigurationProperties(prefix = "sinkron", ignoreUnknownFields = false)
 record SinkronProperties(
+        @DefaultValue("true") boolean enabled,
+        @DefaultValue("true") boolean required,
+        @Nullable Set<ServiceKind> readiness,
         @Nullable String node,
         @Nullable String cluster,
         @DefaultValue List<String> members,
@@ -69,6 +80,7 @@ record SinkronProperties(
         @Nullable Integer weight,
         @Nullable Duration lockTimeToLive,
         @Nullable Duration electionTimeout,
+        @Nullable Boolean earlyElections,
         @Nullable Duration leaseDuration,
         boolean leaseReads,
         @Nullable Duration upgradeDelay,
@@ -82,7 +94,24 @@ record SinkronProperties(
         @Nullable TlsFiles tls,
         @Nullable Redis redis,
         @DefaultValue Map<String, QueueOptions> queues,
-        @DefaultValue Map<String, CacheOptions> caches) {
+        @DefaultValue Map<String, CacheOptions> caches,
+        @Nullable CacheOptions cacheDefaults,
+        @Nullable Listeners listeners) {
+
+    /**
+     * Read by each listener, which may be created before these properties are.
+     *
+     * @param autoStartup Whether listeners start with the application, unless their annotation says otherwise.
+     */
+    record Listeners(@DefaultValue("true") boolean autoStartup) {}
+
+    /** Where a cache keeps its values. */
+    enum Values {
+        /** In the cluster if they come back the same, and else in each process. */
+        AUTO,
+        /** In each process. */
+        LOCAL
+    }
 
     /**
      * Both bounds are required.
@@ -148,13 +177,30 @@ record SinkronProperties(
             @Nullable Duration retention,
             @Nullable Duration deduplicationWindow) {}
 
-    /** See {@link CacheConfig.Builder}. The type is that of the values, where no method's return type names it. */
+    /**
+     * See {@link CacheConfig.Builder}.
+     *
+     * @param type The class of the values, where no method's return type names it.
+     * @param values Whether values are shared if they come back the same, or all stay in their process.
+     * @param timeToLive How long an entry lives after it was written.
+     * @param maxIdle How long an entry lives after it was read.
+     * @param maxEntries The most copies and the most local objects at this instance.
+     * @param maxSize The most bytes of copies at this instance.
+     * @param maxStoredSize The most bytes of the cache in the whole cluster.
+     * @param durability When a write is answered.
+     * @param readMode How fresh a copy must be.
+     * @param partitionPolicy Whether the cache may serve old values while this node is cut off.
+     * @param loadTimeout The longest load of a method with sync = true.
+     * @param timeout The longest call of the cluster.
+     */
     record CacheOptions(
             @Nullable Class<?> type,
+            @Nullable Values values,
             @Nullable Duration timeToLive,
             @Nullable Duration maxIdle,
             @Nullable Integer maxEntries,
             @Nullable DataSize maxSize,
+            @Nullable DataSize maxStoredSize,
             @Nullable Durability durability,
             @Nullable ReadMode readMode,
             @Nullable PartitionPolicy partitionPolicy,

@@ -1,70 +1,135 @@
 package io.sinkron.spring;
 
-import java.util.function.Consumer;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.Ordered;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
-/** Ties locks and cache entries to Spring's transactions. Does nothing in an application without them. */
+/** Connects a {@link Transaction} to each of Spring's transactions. Does nothing in an application without them. */
 @NullMarked
 final class Transactions {
-    private static final boolean ARE_PRESENT = ClassUtils.isPresent(
+    static final boolean ARE_PRESENT = ClassUtils.isPresent(
             "org.springframework.transaction.PlatformTransactionManager", Transactions.class.getClassLoader());
 
     private Transactions() {}
 
-    /** If the bean is a transaction manager, makes it run a check before each commit. An exception rolls back. */
-    static void checkCommits(Object bean, Runnable check) {
+    /**
+     * If the bean is a transaction manager, notes when its transactions begin, and checks locks directly before each
+     * commit that may write. An exception of a check rolls back.
+     *
+     * @param holdsLocks whether the committing thread is within a locked method
+     * @param check checks the locks of those methods
+     */
+    static void watch(Object bean, BooleanSupplier holdsLocks, Runnable check) {
         if (ARE_PRESENT) {
-            Present.checkCommits(bean, check);
+            Present.watch(bean, holdsLocks, check);
         }
     }
 
-    /**
-     * Adds steps to this thread's transaction.
-     *
-     * @param afterEnd gets whether the transaction has committed
-     * @return false if there is no transaction
-     */
-    static boolean join(Runnable beforeCommit, Consumer<Boolean> afterEnd) {
-        return ARE_PRESENT && Present.join(beforeCommit, afterEnd);
+    /** Returns this thread's transaction, or null if there is none. */
+    static @Nullable Transaction current() {
+        return ARE_PRESENT ? Present.current() : null;
     }
 
     /** Loaded only beside spring-tx. */
     private static final class Present {
-        static void checkCommits(Object bean, Runnable check) {
+        static void watch(Object bean, BooleanSupplier holdsLocks, Runnable check) {
             if (bean instanceof PlatformTransactionManager && bean instanceof ConfigurableTransactionManager manager) {
-                manager.addListener(new TransactionExecutionListener() {
-                    @Override
-                    public void beforeCommit(TransactionExecution transaction) {
-                        check.run();
-                    }
-                });
+                manager.addListener(new Listener(holdsLocks, check));
             }
         }
 
-        static boolean join(Runnable beforeCommit, Consumer<Boolean> afterEnd) {
+        static @Nullable Transaction current() {
             if (!TransactionSynchronizationManager.isActualTransactionActive()
                     || !TransactionSynchronizationManager.isSynchronizationActive()) {
-                return false;
+                return null;
             }
-            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-                @Override
-                public void beforeCommit(boolean isReadOnly) {
-                    beforeCommit.run();
-                }
+            if (TransactionSynchronizationManager.getResource(Transaction.class) instanceof Transaction bound
+                    && !bound.hasEnded()) {
+                return bound;
+            }
+            Binding binding = new Binding(new Transaction());
+            binding.resume();
+            TransactionSynchronizationManager.registerSynchronization(binding);
+            return binding.transaction();
+        }
+    }
 
-                @Override
-                public void afterCompletion(int status) {
-                    afterEnd.accept(status == STATUS_COMMITTED);
-                }
-            });
-            return true;
+    private record Listener(BooleanSupplier holdsLocks, Runnable check) implements TransactionExecutionListener {
+        @Override
+        public void afterBegin(TransactionExecution execution, @Nullable Throwable failure) {
+            // The first call creates the transaction, which notes the time.
+            var unused = failure == null ? Present.current() : null;
+        }
+
+        @Override
+        public void beforeCommit(TransactionExecution execution) {
+            if (execution.isReadOnly() || !execution.isNewTransaction()) {
+                return;
+            }
+            Transaction transaction = Present.current();
+            boolean hasChecks = transaction != null && transaction.hasChecks();
+            // JPA sends its statements within the commit, where they may wait for row locks for any time.
+            if ((hasChecks || holdsLocks.getAsBoolean()) && execution instanceof TransactionStatus status) {
+                status.flush();
+            }
+            if (transaction != null) {
+                transaction.check();
+            }
+            check.run();
+        }
+    }
+
+    private record Binding(Transaction transaction) implements TransactionSynchronization {
+        /** The caches are right before the listeners of transactional events run. */
+        @Override
+        public int getOrder() {
+            return Ordered.HIGHEST_PRECEDENCE;
+        }
+
+        @Override
+        public void suspend() {
+            TransactionSynchronizationManager.unbindResourceIfPossible(Transaction.class);
+        }
+
+        @Override
+        public void resume() {
+            suspend();
+            TransactionSynchronizationManager.bindResource(Transaction.class, transaction);
+        }
+
+        @Override
+        public void savepoint(Object savepoint) {
+            transaction.savepoint(savepoint);
+        }
+
+        @Override
+        public void savepointRollback(Object savepoint) {
+            transaction.rollBackTo(savepoint);
+        }
+
+        /** For a manager that is no bean, and so has no listener. */
+        @Override
+        public void beforeCommit(boolean isReadOnly) {
+            if (!isReadOnly) {
+                transaction.check();
+            }
+        }
+
+        @Override
+        public void afterCompletion(int status) {
+            if (transaction.equals(TransactionSynchronizationManager.getResource(Transaction.class))) {
+                suspend();
+            }
+            transaction.end(status == STATUS_COMMITTED);
         }
     }
 }

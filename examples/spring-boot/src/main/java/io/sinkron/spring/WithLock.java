@@ -23,7 +23,8 @@ import org.jspecify.annotations.NullMarked;
  * <ul>
  * <li>The lock is taken before the method's transaction begins, and released after it has ended. Within a caller's
  *     transaction it is held until that one ends.
- * <li>If the lock is lost, no transaction of the method commits, and the call fails with {@link NotHolderException}.
+ * <li>If the lock is lost, the call fails with {@link NotHolderException}, and its transaction rolls back. The lock is
+ *     checked after the flush, directly before the commit; only a fencing token covers the commit itself.
  * <li>A method that returns a {@link CompletionStage} holds the lock until the stage completes. Its caller's thread
  *     waits for the lock, and each call is an owner of its own. Other methods are re-entrant for their thread.
  * <li>As with {@code @Transactional}, a call from within the same bean takes no lock.
@@ -39,7 +40,8 @@ public @interface WithLock {
     /**
      * Names the lock: a plain name such as {@code orders}, or a SpEL expression such as {@code 'account/' + #p0}. An
      * expression has the arguments as {@code #p0} and, if compiled with {@code -parameters}, by name, and beans as
-     * {@code @name}. Placeholders are resolved first.
+     * {@code @name}. Placeholders and <code>#{…}</code> are resolved first, and only once. A call fails with
+     * {@link IllegalArgumentException} if its name would contain an object that has no {@code toString()}.
      *
      * @return the name or the expression
      */

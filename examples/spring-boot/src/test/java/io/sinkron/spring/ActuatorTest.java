@@ -21,12 +21,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.slf4j.MDC;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -54,6 +56,16 @@ class ActuatorTest {
         @QueueListener("orders")
         @WithLock("shipping")
         public void ship(Order order) {}
+
+        @QueueListener(value = "returns", retryDelay = "1h", maxRetryDelay = "1h")
+        public void refund(String order) {
+            throw new IllegalStateException("the bank is closed");
+        }
+
+        @Cacheable("prices")
+        public int price(int id) {
+            return id;
+        }
     }
 
     /** Does with headers what a tracer's handlers do. */
@@ -73,6 +85,16 @@ class ActuatorTest {
                 TRACES.add(context.getName() + " within "
                         + context.getParentObservation().getContextView().getName());
             }
+        }
+
+        @Override
+        public void onScopeOpened(Observation.Context context) {
+            MDC.put("traceId", context.getName());
+        }
+
+        @Override
+        public void onScopeClosed(Observation.Context context) {
+            MDC.remove("traceId");
         }
 
         private static <C> void inject(SenderContext<C> send) {
@@ -136,7 +158,13 @@ class ActuatorTest {
         assertEquals("sinkron.queue.process continues request", TRACES.take());
         assertEquals("sinkron.lock.acquire within sinkron.queue.process", TRACES.take());
 
+        List.of(1, 1, 1, 2).forEach(app.getBean(Shipping.class)::price);
+        String prices = "{application=\"shop\",cache=\"prices\",cache_manager=\"cacheManager\",name=\"prices\"";
         for (String series : List.of(
+                "cache_gets_total" + prices + ",result=\"hit\"} 2.0",
+                "cache_gets_total" + prices + ",result=\"miss\"} 2.0",
+                "cache_puts_total" + prices + "} 2.0",
+                "cache_size" + prices + "} 2.0",
                 "sinkron_ready{application=\"shop\"} 1.0",
                 "sinkron_lock_wait_seconds_bucket{application=\"shop\",le=\"+Inf\"} 1",
                 "sinkron_state_kind_bytes{application=\"shop\",kind=",
@@ -147,10 +175,18 @@ class ActuatorTest {
                     () -> app.getBean(PrometheusMeterRegistry.class).scrape().contains(series));
         }
 
+        try (Logs logs = new Logs("io.sinkron.service.queue")) {
+            Observation.createNotStarted("request", app.getBean(ObservationRegistry.class))
+                    .observe(() -> app.getBean(QueueSender.class).send("returns", "1"));
+            Apps.await("the failure is logged", () -> !logs.with("failed").isEmpty());
+            assertEquals(logs.with("failed"), logs.with("traceId=sinkron.queue.process"));
+        }
+
         Apps.await("it is up", () -> is("UP", "sinkron") && is("UP", "readiness") && is("UP", "liveness"));
         cluster.isolate("n1");
         Apps.await("it is not ready", () -> is("OUT_OF_SERVICE", "sinkron") && is("OUT_OF_SERVICE", "readiness"));
         assertTrue(health("sinkron").contains("\"reasons\":[\""), health("sinkron"));
+        assertTrue(health("sinkron").contains("\"severity\":\"critical\""), health("sinkron"));
         assertTrue(is("UP", "liveness"));
 
         cluster.kill("n1");

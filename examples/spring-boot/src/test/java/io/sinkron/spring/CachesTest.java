@@ -298,11 +298,12 @@ class CachesTest {
 
         cache("plain").put(id, old);
         assertEquals(old, cache("plain").get(id, Product.class));
-        String unknown = assertThrows(
-                        IllegalStateException.class, () -> cache("plain").get(id))
-                .getMessage();
-        assertTrue(unknown.contains("sinkron.caches.plain.type"), unknown);
-        assertThrows(IllegalStateException.class, () -> first.anything(id));
+        assertEquals(old, cache("plain").get(id).get());
+        assertEquals(id, first.anything(id));
+
+        Cache elsewhere = secondApp.getBean(CacheManager.class).getCache("plain");
+        assertNull(elsewhere.get(id), "no class is loaded by its name");
+        assertEquals(old, elsewhere.get(id, Product.class));
     }
 
     @Test
@@ -321,10 +322,12 @@ class CachesTest {
     }
 
     @Test
-    void aValueThatCantBeReadBackIsRefusedAndTakesTheOldOneAlong() {
+    void aValueThatCantBeReadBackStaysLocalAndEndsTheOldOne() {
         cache("products").put(id, old);
-        assertThrows(IllegalArgumentException.class, () -> cache("products").put(id, new WriteOnly(1, 2)));
-        assertNull(cache("products").get(id));
+        WriteOnly value = new WriteOnly(1, 2);
+        cache("products").put(id, value);
+        assertEquals(value, cache("products").get(id).get());
+        assertEquals(fresh, second.find(id, () -> fresh));
     }
 
     @Test

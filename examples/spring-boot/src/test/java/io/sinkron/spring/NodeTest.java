@@ -14,6 +14,7 @@ import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.lock.LockHandle;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -31,6 +32,7 @@ import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
+import org.springframework.core.SpringProperties;
 import org.springframework.core.env.StandardEnvironment;
 
 @Timeout(120)
@@ -108,6 +110,39 @@ class NodeTest {
     }
 
     @Test
+    void aSingleNodeWarnsOnEveryOtherPlatform() throws IOException {
+        for (String platform : List.of("heroku", "cloud_foundry", "none")) {
+            StandardEnvironment cloud = new StandardEnvironment();
+            TestPropertyValues.of("spring.main.cloud-platform=" + platform).applyTo(cloud);
+            try (Logs logs = new Logs()) {
+                new NodeStarter(properties()).start(List.of(), cloud).close();
+                assertEquals(
+                        platform.equals("none") ? 0 : 1,
+                        logs.with("WARN", "a cluster of its own").size());
+            }
+        }
+    }
+
+    @Test
+    void theStarterCanBeSwitchedOff() {
+        try (var app = Apps.start(Locked.class, "sinkron.enabled=false", "sinkron.servers=nowhere")) {
+            assertEquals(Map.of(), app.getBeansOfType(Sinkron.class));
+            assertEquals(Locked.class, app.getBean(Locked.class).getClass());
+        }
+    }
+
+    @Test
+    void aTrainingRunTouchesNoClusterAndNoDirectory(@TempDir Path data) throws IOException {
+        SpringProperties.setProperty("spring.context.exit", "onRefresh");
+        try (Sinkron node = start("node=a", MEMBERS, "data-directory=" + data.resolve("log"))) {
+            assertTrue(node.locks().tryLock("a").isPresent());
+            assertFalse(Files.exists(data.resolve("log")));
+        } finally {
+            SpringProperties.setProperty("spring.context.exit", null);
+        }
+    }
+
+    @Test
     void aMemberWithoutAMajorityFailsTheStartWithItsReasonAndFreesItsPort() throws IOException {
         String members = "members=a=127.0.0.1:" + FreePorts.next() + ",b=127.0.0.1:" + FreePorts.next();
         for (int i = 0; i < 2; i++) {
@@ -127,6 +162,7 @@ class NodeTest {
                         directory,
                         "bind=" + address,
                         "metadata.zone=eu",
+                        "early-elections=false",
                         "lock-limits.max-sessions=77");
                 Sinkron extra = start("node=b", members, "client-if-not-member=true", directory);
                 Sinkron client = start("servers=" + address);

@@ -1,17 +1,26 @@
 package io.sinkron.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.queue.Delivery;
+import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueSettings;
+import java.io.EOFException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.BooleanSupplier;
@@ -21,7 +30,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.Lifecycle;
 import org.springframework.core.ParameterizedTypeReference;
+import org.springframework.messaging.handler.annotation.Header;
+import org.springframework.messaging.handler.annotation.Headers;
 
 @Timeout(120)
 class QueueListenerTest {
@@ -65,6 +77,23 @@ class QueueListenerTest {
             SEEN.add(order);
         }
 
+        @QueueListener(value = "#{'ten' + 'ants'}", id = "tenants", autoStartup = "false")
+        void tenant(
+                String text,
+                @Header long tenant,
+                @Header(name = "zone", defaultValue = "eu") String zone,
+                @Header("day") Optional<DayOfWeek> day,
+                @Headers Map<String, String> all) {
+            SEEN.add(List.of(text, tenant, zone, day, all.keySet()));
+        }
+
+        @QueueListener(value = "cards", retryDelay = "1ms", noRetryFor = IOException.class)
+        void charge(Delivery<String> card) {
+            throw card.attempt() == 1
+                    ? new IllegalStateException("busy")
+                    : new UncheckedIOException(new EOFException("declined at " + card.attempt()));
+        }
+
         @Override
         public void mail(String text) {
             SEEN.add(text);
@@ -77,6 +106,10 @@ class QueueListenerTest {
                 Listeners.class,
                 new LazyInitializationBeanFactoryPostProcessor(),
                 "mails=outbox",
+                "sinkron.queues.tenants.max-deliveries=9",
+                "sinkron.queues.tenants.dead-letter-queue=tenants-failed",
+                "sinkron.queues.cards.max-deliveries=9",
+                "sinkron.queues.cards.dead-letter-queue=cards-failed",
                 "sinkron.queues.orders.max-deliveries=5",
                 "sinkron.queues.orders.visibility-timeout=1m",
                 "sinkron.queues.orders.dead-letter-queue=orders-failed");
@@ -133,6 +166,62 @@ class QueueListenerTest {
         node.queue("lone", Codec.utf8()).send("{broken");
         Apps.await("it waits for its retry", () -> orders("lone").stats().delayed() == 1);
         assertEquals(List.of(), List.copyOf(SEEN));
+    }
+
+    private static Delivery<String> deadLetter(String queue) {
+        return node.queue(queue, Codec.utf8())
+                .receive(1, Duration.ofSeconds(30))
+                .get(0);
+    }
+
+    @Test
+    void aListenerIsFoundStartedAndStoppedByItsIdAndGetsHeaders() throws InterruptedException {
+        QueueListenerRegistry registry = app.getBean(QueueListenerRegistry.class);
+        assertTrue(registry.get("queueListenerTest.Listeners.ship").isRunning());
+        assertThrows(IllegalArgumentException.class, () -> registry.get("nobody"));
+        Lifecycle listener = registry.get("tenants");
+        assertFalse(listener.isRunning());
+        MessageQueue<String> queue = node.queue("tenants", Codec.utf8());
+        queue.send(Message.of("hello").header("tenant", "7"));
+        queue.send("lacks its header");
+
+        listener.start();
+        assertEquals(List.of("hello", 7L, "eu", Optional.empty(), Set.of("tenant")), SEEN.take());
+        assertTrue(deadLetter("tenants-failed").headers().containsValue("the header 'tenant' is missing"));
+
+        listener.stop();
+        app.stop();
+        app.start();
+        assertFalse(listener.isRunning());
+        queue.send(Message.of("waits").header("tenant", "7"));
+        assertEquals("waits", queue.receive(1, Duration.ofSeconds(30)).get(0).value());
+    }
+
+    @Test
+    void aNamedExceptionEndsTheAttempts() {
+        node.queue("cards", Codec.utf8()).send("4711");
+        String headers = deadLetter("cards-failed").headers().toString();
+        assertTrue(headers.contains("declined at 2"), headers);
+    }
+
+    public static class Mailer {
+        @QueueListener("mails")
+        void mail(String text) {
+            SEEN.add(Thread.currentThread().toString());
+        }
+    }
+
+    @Test
+    void listenersCanStartLaterAndUseVirtualThreadsWhereTheJdkHasThem() throws InterruptedException {
+        try (var other = Apps.start(
+                node, Mailer.class, "spring.threads.virtual.enabled=true", "sinkron.listeners.auto-startup=false")) {
+            Lifecycle listener = other.getBean(QueueListenerRegistry.class).get("queueListenerTest.Mailer.mail");
+            assertFalse(listener.isRunning());
+            listener.start();
+            other.getBean(QueueSender.class).send("mails", "hello");
+            assertEquals(
+                    Runtime.version().feature() >= 21, SEEN.take().toString().startsWith("VirtualThread"));
+        }
     }
 
     @Test

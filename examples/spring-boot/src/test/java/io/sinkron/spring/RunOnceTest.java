@@ -2,17 +2,43 @@ package io.sinkron.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.fail;
 
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.observation.ObservationRegistry;
 import io.sinkron.Sinkron;
+import io.sinkron.SinkronException;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockRequest;
+import io.sinkron.transport.inmemory.TestCluster;
 import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.util.ClassUtils;
 
 @Timeout(120)
 class RunOnceTest {
@@ -47,7 +73,11 @@ class RunOnceTest {
     private static void tickIs(String expected, String method, String now) {
         StandardEnvironment environment = new StandardEnvironment();
         TestPropertyValues.of("zone=Asia/Tokyo").applyTo(environment);
-        ScheduledJob job = AnnotatedMethod.all(Schedules.class, RunOnce.class, environment).stream()
+        ScheduledJob job = AnnotatedMethod.all(
+                        Schedules.class,
+                        RunOnce.class,
+                        new AttributeResolver(environment, new DefaultListableBeanFactory()))
+                .stream()
                 .map(ScheduledJob::of)
                 .filter(each -> each.name().equals(Schedules.class.getName() + "." + method))
                 .findAny()
@@ -105,6 +135,108 @@ class RunOnceTest {
                             .getMessage());
             second.getBean(Job.class).run();
             first.getBean(Job.class).run();
+        }
+    }
+
+    static class Jobs {
+        @Scheduled(fixedDelayString = "#{1000 * 1000}d")
+        @RunOnce("#{'re' + 'port'}")
+        public void report(Runnable work) {
+            work.run();
+        }
+    }
+
+    @Test
+    void eachRunAndEachSkipIsLoggedAndCountedWithItsReason() {
+        MeterRegistry meters = new SimpleMeterRegistry();
+        ObservationRegistry observations = ObservationRegistry.create();
+        observations.observationConfig().observationHandler(new DefaultMeterObservationHandler(meters));
+        try (Sinkron node = Sinkron.inMemory();
+                var app = Apps.start(node, Jobs.class, observations);
+                Logs logs = new Logs()) {
+            Jobs jobs = app.getBean(Jobs.class);
+            try (LockHandle earlier =
+                    node.locks().lock(LockRequest.exclusive("report").owner("earlier"))) {
+                jobs.report(() -> fail("ran beside " + earlier));
+            }
+            jobs.report(() -> {});
+            jobs.report(Assertions::fail);
+            node.locks().administration().forgetTick("report");
+            assertThrows(AssertionError.class, () -> jobs.report(Assertions::fail));
+            Map.of("busy", "still holds", "ran", "has run", "taken", "has begun this tick", "failed", "has failed")
+                    .forEach((outcome, words) -> {
+                        assertEquals(1, logs.with("Job 'report'", words).size(), logs::toString);
+                        assertEquals(
+                                1,
+                                meters.get("sinkron.job")
+                                        .tags("job.name", "report", "outcome", outcome)
+                                        .timer()
+                                        .count());
+                    });
+        }
+    }
+
+    /** The outage outlasts a call's own timeout. */
+    @Test
+    @Tag("slow")
+    void aShortOutageAtTheTickDoesNotSkipTheJob() {
+        try (TestCluster cluster = TestCluster.start(1);
+                var app = Apps.start(cluster.addClient("shop"), Jobs.class)) {
+            Sinkron client = cluster.node("shop");
+            cluster.isolate("shop");
+            AtomicInteger runs = new AtomicInteger();
+            CompletableFuture<?> call = Apps.inThread(() -> {
+                app.getBean(Jobs.class).report(runs::incrementAndGet);
+                return null;
+            });
+            for (int i = 0; i < 2; i++) {
+                assertThrows(SinkronException.class, () -> client.locks().tryLock("probe"));
+            }
+            cluster.heal();
+            call.join();
+            assertEquals(1, runs.get());
+        }
+    }
+
+    /** Each line of Spring Boot has its own annotation, and this class is compiled against the older one. */
+    @Test
+    void retriesRunInsideTheTick(@TempDir Path directory) throws Exception {
+        boolean isBoot4 = ClassUtils.isPresent("org.springframework.resilience.annotation.Retryable", null);
+        String source = """
+                import org.springframework.%s.annotation.*;
+
+                @%s
+                public class Import implements java.util.function.Consumer<Runnable> {
+                    @org.springframework.scheduling.annotation.Scheduled(fixedRateString = "1000000d")
+                    @io.sinkron.spring.RunOnce
+                    @Retryable(%s)
+                    public void accept(Runnable work) {
+                        work.run();
+                    }
+                }
+                """.formatted(
+                        isBoot4 ? "resilience" : "retry",
+                        isBoot4
+                                ? "EnableResilientMethods"
+                                : "org.springframework.context.annotation.Import(RetryConfiguration.class)",
+                        isBoot4 ? "maxRetries = 3, delay = 1" : "maxAttempts = 4, backoff = @Backoff(1)");
+        Path file = Files.writeString(directory.resolve("Import.java"), source);
+        assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, "-proc:none", file.toString()));
+        try (URLClassLoader loader =
+                        new URLClassLoader(new URL[] {directory.toUri().toURL()});
+                var app = Apps.start(
+                        (BeanFactoryPostProcessor) beans -> beans.setBeanClassLoader(loader),
+                        loader.loadClass("Import"))) {
+            @SuppressWarnings("unchecked")
+            Consumer<Runnable> job = (Consumer<Runnable>) app.getBean("import");
+            List<Long> tokens = new ArrayList<>();
+            assertThrows(
+                    IllegalStateException.class,
+                    () -> job.accept(() -> {
+                        tokens.add(CurrentLock.get().fencingToken());
+                        throw new IllegalStateException("the supplier is down");
+                    }));
+            assertEquals(Collections.nCopies(4, tokens.get(0)), tokens);
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.sinkron.spring;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,48 +8,27 @@ import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import javax.tools.ToolProvider;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.io.ByteArrayResource;
+import org.springframework.test.context.TestContextManager;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /** Compiles the beans in the README and the manual, and starts them with the manual's first properties. */
 @Tag("slow")
 class SnippetsTest {
-    private static final Path ROOT = Path.of("..", "..");
-    private static final String IMPORTS = Stream.of(
-                    "io.sinkron",
-                    "io.sinkron.queue",
-                    "io.sinkron.spring",
-                    "org.springframework.cache.annotation",
-                    "org.springframework.scheduling.annotation",
-                    "org.springframework.stereotype",
-                    "org.springframework.transaction.annotation")
-            .map(name -> "import " + name + ".*;")
-            .collect(Collectors.joining("", "package docs;", "\n"));
-
-    private static List<String> blocks(String page, String start) throws IOException {
-        return Pattern.compile("```" + start + "(.*?)```", Pattern.DOTALL)
-                .matcher(Files.readString(ROOT.resolve(page)))
-                .results()
-                .map(found -> found.group(1))
-                .toList();
-    }
-
     private static List<Object> properties(String yaml) throws IOException {
         List<Object> properties = new ArrayList<>();
         for (var source : new YamlPropertySourceLoader()
@@ -69,31 +47,51 @@ class SnippetsTest {
     void everyBeanCompilesAndStarts(@TempDir Path directory) throws Exception {
         try (Sinkron node = Sinkron.inMemory()) {
             for (String page : List.of("README.md", "docs/spring.md")) {
-                List<String> beans = blocks(page, "java\n(?=@)");
+                List<String> beans = Manual.blocks(page, Manual.BEAN);
                 assertFalse(beans.isEmpty(), page);
                 for (String bean : beans) {
-                    String name = Pattern.compile("class (\\w+)")
-                            .matcher(bean)
-                            .results()
-                            .findFirst()
-                            .orElseThrow()
-                            .group(1);
-                    Path file = Files.writeString(directory.resolve(name + ".java"), IMPORTS + bean);
-                    String[] arguments = {"-proc:none", "-parameters", "-d", directory.toString(), file.toString()};
-                    assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments), bean);
+                    String name = Manual.compile(bean, directory);
+                    if (bean.contains("@PersistenceContext")) {
+                        // It needs a database; JpaTest runs its query.
+                        continue;
+                    }
                     try (URLClassLoader loader =
                             new URLClassLoader(new URL[] {directory.toUri().toURL()})) {
                         BeanFactoryPostProcessor loading = factory -> factory.setBeanClassLoader(loader);
-                        Apps.start(node, loading, Caching.class, loader.loadClass("docs." + name))
+                        Apps.start(node, loading, Caching.class, loader.loadClass(name))
                                 .close();
                     }
                 }
             }
-            for (String yaml : blocks("docs/spring.md", "yaml\n")) {
+            for (String yaml : Manual.blocks("docs/spring.md", "yaml\n")) {
                 List<Object> parts = properties(yaml);
                 parts.addAll(List.of(node, Caching.class));
                 Apps.start(parts.toArray()).close();
             }
+        }
+    }
+
+    @Test
+    void theManualsSpringTestPassesTwiceInOneContext(@TempDir Path directory) throws Exception {
+        String name =
+                Manual.compile(Manual.blocks("docs/testing.md", Manual.BEAN).get(0), directory);
+        try (URLClassLoader loader =
+                new URLClassLoader(new URL[] {directory.toUri().toURL()})) {
+            FutureTask<?> run = new FutureTask<>(() -> {
+                Object test = BeanUtils.instantiateClass(loader.loadClass(name));
+                TestContextManager spring = new TestContextManager(test.getClass());
+                spring.prepareTestInstance(test);
+                for (int i = 0; i < 2; i++) {
+                    ReflectionTestUtils.invokeMethod(test, "forgetTicks");
+                    ReflectionTestUtils.invokeMethod(test, "theReportIsWrittenOnce");
+                }
+                spring.getTestContext().markApplicationContextDirty(null);
+                return null;
+            });
+            Thread thread = new Thread(run);
+            thread.setContextClassLoader(loader);
+            thread.start();
+            run.get();
         }
     }
 

@@ -76,6 +76,11 @@ class WithLockTest {
             return work.get();
         }
 
+        @WithLock("'#{'pay' + 'ment'}/' + #p0")
+        public String nameOf(Object payment) {
+            return CurrentLock.get().name();
+        }
+
         @Override
         public String audit() {
             return CurrentLock.get().name();
@@ -116,6 +121,18 @@ class WithLockTest {
 
     private static TransactionTemplate transaction() {
         return new TransactionTemplate(app.getBean(FakeTransactions.class));
+    }
+
+    @Test
+    void aNameFromAnObjectWithoutATextIsRefused() {
+        record Payment(Object id) {}
+        for (Object nameless : List.of(new Object(), new Payment(new Object()), List.of(new Object()))) {
+            String error = assertThrows(IllegalArgumentException.class, () -> accounts.nameOf(nameless))
+                    .getMessage();
+            assertTrue(error.contains("nameOf") && error.contains("toString()"), error);
+        }
+        assertEquals("payment/Payment[id=ann@cafe]", accounts.nameOf(new Payment("ann@cafe")));
+        assertEquals("payment/7", accounts.nameOf(7));
     }
 
     @Test

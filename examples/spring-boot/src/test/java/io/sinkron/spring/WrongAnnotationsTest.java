@@ -13,8 +13,10 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.springframework.core.env.Environment;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.context.expression.StandardBeanExpressionResolver;
 import org.springframework.core.env.StandardEnvironment;
+import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
 
@@ -58,6 +60,21 @@ class WrongAnnotationsTest {
             return reactor.core.publisher.Mono.empty();
         }
 
+        @WithLock("account/#{#account}")
+        void withoutTheArguments(String account) {}
+
+        @WithLock("#{@missing.name}")
+        void fails() {}
+
+        @QueueListener(value = "a", autoStartup = "maybe")
+        void trueOrFalse(String value) {}
+
+        @QueueListener("a")
+        void othersNeedHeader(String value, String tenant) {}
+
+        @QueueListener("a")
+        void isAText(String value, @Header("at") Runnable at) {}
+
         @RunOnce
         void addScheduled() {}
 
@@ -91,13 +108,14 @@ class WrongAnnotationsTest {
     /** Each method is named by words of its error. */
     @Test
     void eachMistakeHasItsRemedy() {
-        Environment environment = new StandardEnvironment();
-        AnnotatedMethod.all(Wrong.class, WithLock.class, environment)
-                .forEach(method -> check(method, LockedMethod::of));
-        AnnotatedMethod.all(Wrong.class, RunOnce.class, environment).forEach(method -> check(method, ScheduledJob::of));
-        AnnotatedMethod.all(Wrong.class, QueueListener.class, environment)
+        DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
+        beans.setBeanExpressionResolver(new StandardBeanExpressionResolver());
+        AttributeResolver resolver = new AttributeResolver(new StandardEnvironment(), beans);
+        AnnotatedMethod.all(Wrong.class, WithLock.class, resolver).forEach(method -> check(method, LockedMethod::of));
+        AnnotatedMethod.all(Wrong.class, RunOnce.class, resolver).forEach(method -> check(method, ScheduledJob::of));
+        AnnotatedMethod.all(Wrong.class, QueueListener.class, resolver)
                 .forEach(method -> check(method, source -> ListenerMethod.of(source, new Wrong(), true)));
-        assertEquals(19, checked);
+        assertEquals(24, checked);
     }
 
     private int checked;

@@ -1,0 +1,149 @@
+package io.sinkron.spring;
+
+import io.sinkron.ServiceKind;
+import io.sinkron.Sinkron;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps an instance from using a cache that the cluster can't serve, and makes up for the evictions that failed
+ * meanwhile. The cache is used again only after that. Thread-safe.
+ */
+@NullMarked
+final class CacheOutage {
+    /** With more missed keys than this, the whole cache is cleared instead. */
+    static final int MAX_MISSED_KEYS = 1_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(CacheOutage.class);
+    private static final Executor LATER = CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS);
+
+    private final Sinkron node;
+    private final CompletableFuture<Void> stopped;
+    private final String cache;
+    private final boolean isRequired;
+    private final Supplier<CompletableFuture<?>> probe;
+    private final Function<@Nullable String, CompletableFuture<?>> eviction;
+
+    /** Null stands for all keys. */
+    private final Set<@Nullable String> missed = new HashSet<>();
+
+    /** Whether a call has failed, and no probe has succeeded since. */
+    private volatile boolean hasFailed;
+
+    /** Whether the recovery runs. */
+    private volatile boolean isBehind;
+
+    /**
+     * @param probe succeeds if the cluster serves the cache
+     * @param eviction removes a key, or all keys for null
+     */
+    CacheOutage(
+            Sinkron node,
+            String cache,
+            boolean isRequired,
+            Supplier<CompletableFuture<?>> probe,
+            Function<@Nullable String, CompletableFuture<?>> eviction) {
+        this.node = node;
+        this.stopped = node.whenStopped();
+        this.cache = cache;
+        this.isRequired = isRequired;
+        this.probe = probe;
+        this.eviction = eviction;
+    }
+
+    /** Returns whether the failure of a call must reach its caller. */
+    boolean isRequired() {
+        return isRequired;
+    }
+
+    /** Returns whether the cache may have entries that this instance has failed to evict. */
+    boolean isBehind() {
+        return isBehind;
+    }
+
+    /** Returns whether calls shouldn't even try the cluster. */
+    boolean isAway() {
+        return !isRequired && (hasFailed || !node.cluster().isReady(ServiceKind.CACHES));
+    }
+
+    synchronized void failed() {
+        hasFailed = true;
+        if (!isBehind) {
+            isBehind = true;
+            LOG.warn("Cache '{}' can't reach the cluster; its methods go to their source until it is back", cache);
+            LATER.execute(this::recover);
+        }
+    }
+
+    /** Notes a key whose eviction may have had no effect; null for all keys. */
+    synchronized void missed(@Nullable String key) {
+        if (!missed.contains(null)) {
+            missed.add(key);
+        }
+        if (key == null || missed.size() > MAX_MISSED_KEYS) {
+            missed.clear();
+            missed.add(null);
+        }
+        failed();
+    }
+
+    private void recover() {
+        if (stopped.isDone()) {
+            giveUp();
+        } else if (!node.cluster().isReady(ServiceKind.CACHES)) {
+            LATER.execute(this::recover);
+        } else {
+            var unused = CompletableFuture.completedFuture(null)
+                    .thenCompose(begun -> probe.get())
+                    .thenCompose(served -> makeUp())
+                    .whenComplete((done, failure) -> recovered(failure == null));
+        }
+    }
+
+    private CompletableFuture<?> makeUp() {
+        List<@Nullable String> keys;
+        synchronized (this) {
+            // Later evictions go to the cluster again, or a steady flow of them would keep this from ending.
+            hasFailed = false;
+            keys = new ArrayList<>(missed);
+            missed.clear();
+        }
+        return CompletableFuture.allOf(keys.stream()
+                .map(key -> eviction.apply(key).whenComplete((done, failure) -> {
+                    if (failure != null) {
+                        missed(key);
+                    }
+                }))
+                .toArray(CompletableFuture[]::new));
+    }
+
+    private synchronized void recovered(boolean hasSucceeded) {
+        if (hasSucceeded && !hasFailed) {
+            isBehind = false;
+            LOG.info("Cache '{}' is in use again, and has made up for the evictions that it missed", cache);
+        } else {
+            LATER.execute(this::recover);
+        }
+    }
+
+    private synchronized void giveUp() {
+        if (!missed.isEmpty()) {
+            LOG.warn(
+                    "The node has stopped before cache '{}' could evict {}. Other instances may serve old values;"
+                            + " clear the cache",
+                    cache,
+                    missed.contains(null) ? "all its keys" : missed.size() + " keys");
+        }
+    }
+}

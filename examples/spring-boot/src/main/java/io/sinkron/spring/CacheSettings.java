@@ -1,0 +1,162 @@
+package io.sinkron.spring;
+
+import io.sinkron.Bytes;
+import io.sinkron.Codec;
+import io.sinkron.cache.CacheConfig;
+import io.sinkron.spring.SinkronProperties.CacheOptions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.convert.DurationStyle;
+import org.springframework.core.env.Environment;
+
+/**
+ * The options of each cache. Each option comes from the first of these that sets it: the cache's own properties,
+ * {@code sinkron.cache-defaults}, Spring Boot's properties for Redis, and those for Caffeine.
+ */
+@NullMarked
+final class CacheSettings {
+    private static final Logger LOG = LoggerFactory.getLogger(CacheSettings.class);
+    private static final Codec<Bytes> STORED =
+            Codec.of("spring-json", Bytes::array, Bytes::wrap).immutable();
+    private static final String CAFFEINE = "spring.cache.caffeine.spec";
+    private static final String REDIS = "spring.cache.redis.time-to-live";
+    private static final Duration LONGEST_LIFE = Duration.ofMillis(CacheConfig.MAX_TTL_MILLIS);
+
+    private final Map<String, CacheOptions> named;
+    private final @Nullable CacheOptions defaults;
+    private final Set<String> names = new TreeSet<>();
+    private final List<Consumer<CacheConfig.Builder<String, Bytes>>> takenOver = new ArrayList<>();
+
+    CacheSettings(SinkronProperties properties, Environment environment) {
+        this.named = PropertyKeys.asWritten("caches", properties.caches(), environment);
+        this.defaults = properties.cacheDefaults();
+        Binder binder = Binder.get(environment);
+        names.addAll(named.keySet());
+        binder.bind("spring.cache.cache-names", Bindable.listOf(String.class)).ifBound(names::addAll);
+        binder.bind(CAFFEINE, String.class).ifBound(this::takeCaffeine);
+        binder.bind(REDIS, Duration.class).ifBound(this::takeRedis);
+        // Fails the start, and not the first call, for a wrong default.
+        var unused = config("defaults");
+    }
+
+    private void takeCaffeine(String spec) {
+        for (String option : spec.split(",", -1)) {
+            String[] parts = option.split("=", 2);
+            String value = parts.length == 2 ? parts[1].strip().replace("_", "") : "";
+            try {
+                takeCaffeine(parts[0].strip(), value);
+            } catch (IllegalArgumentException wrong) {
+                LOG.warn("Sinkron's caches ignore '{}' in {}: {}", option.strip(), CAFFEINE, wrong.getMessage());
+            }
+        }
+    }
+
+    private void takeCaffeine(String option, String value) {
+        switch (option) {
+            case "expireAfterWrite" -> {
+                Duration life = within(CAFFEINE, duration(value), Duration.ofMillis(1), LONGEST_LIFE);
+                takenOver.add(config -> config.timeToLive(life));
+            }
+            case "expireAfterAccess" -> {
+                Duration idle = within(CAFFEINE, duration(value), Duration.ofMillis(10), Duration.ofDays(20));
+                takenOver.add(config -> config.maxIdle(idle));
+            }
+            case "maximumSize" -> {
+                long entries = within(CAFFEINE, Long.parseLong(value), 1L, 1L << 30);
+                takenOver.add(config -> config.maxEntries((int) entries));
+            }
+            case "", "initialCapacity", "recordStats" -> {
+                // These change no result.
+            }
+            default -> throw new IllegalArgumentException("they have no such option; see sinkron.cache-defaults");
+        }
+    }
+
+    private static Duration duration(String text) {
+        return DurationStyle.detectAndParse(text.toLowerCase(Locale.ROOT));
+    }
+
+    /** For Redis, a time that isn't positive means for ever. */
+    private void takeRedis(Duration set) {
+        if (set.compareTo(Duration.ZERO) > 0) {
+            Duration life = within(REDIS, set, Duration.ofMillis(1), LONGEST_LIFE);
+            takenOver.add(config -> config.timeToLive(life));
+        }
+    }
+
+    /** These properties were written for another cache, so a value beyond Sinkron's range doesn't fail the start. */
+    private static <T extends Comparable<T>> T within(String property, T value, T least, T most) {
+        T nearest = value.compareTo(least) < 0 ? least : value.compareTo(most) > 0 ? most : value;
+        if (!nearest.equals(value)) {
+            LOG.warn("Sinkron's caches take {} instead of {} from {}: that is their limit", nearest, value, property);
+        }
+        return nearest;
+    }
+
+    /** Returns the names of the caches that exist from the start. */
+    Set<String> names() {
+        return names;
+    }
+
+    <T> @Nullable T option(String cache, Function<CacheOptions, @Nullable T> option) {
+        CacheOptions own = named.get(cache);
+        T value = own == null ? null : option.apply(own);
+        return value != null || defaults == null ? value : option.apply(defaults);
+    }
+
+    CacheConfig<String, Bytes> config(String cache) {
+        CacheConfig.Builder<String, Bytes> config = CacheConfig.builder(cache, Codec.utf8(), STORED);
+        takenOver.forEach(option -> option.accept(config));
+        if (defaults != null) {
+            apply("cache-defaults.", defaults, config);
+        }
+        if (named.containsKey(cache)) {
+            apply("caches." + cache + ".", Objects.requireNonNull(named.get(cache)), config);
+        }
+        return config.build();
+    }
+
+    private static void apply(String at, CacheOptions options, CacheConfig.Builder<String, Bytes> config) {
+        Property.set(
+                at + "time-to-live",
+                options.timeToLive(),
+                time -> config.timeToLive(time).build());
+        Property.set(
+                at + "max-idle", options.maxIdle(), time -> config.maxIdle(time).build());
+        Property.set(
+                at + "max-entries",
+                options.maxEntries(),
+                count -> config.maxEntries(count).build());
+        Property.set(
+                at + "max-size",
+                options.maxSize(),
+                size -> config.maxBytes(size.toBytes()).build());
+        Property.set(
+                at + "max-stored-size",
+                options.maxStoredSize(),
+                size -> config.maxStoredBytes(size.toBytes()).build());
+        Property.set(
+                at + "load-timeout",
+                options.loadTimeout(),
+                time -> config.loadTimeout(time).build());
+        Property.set(
+                at + "timeout", options.timeout(), time -> config.timeout(time).build());
+        Property.set(at + "durability", options.durability(), config::durability);
+        Property.set(at + "read-mode", options.readMode(), config::readMode);
+        Property.set(at + "partition-policy", options.partitionPolicy(), config::partitionPolicy);
+    }
+}

@@ -1,0 +1,37 @@
+package io.sinkron.spring;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Unwraps the failures of futures. */
+@NullMarked
+final class Futures {
+    private Futures() {}
+
+    static Throwable cause(Throwable failure) {
+        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+    }
+
+    /** Waits for calls of the cluster, which end by their deadlines. An interrupt doesn't cancel an eviction. */
+    static <T extends @Nullable Object> T join(CompletableFuture<T> call) {
+        try {
+            return call.join();
+        } catch (CompletionException failed) {
+            if (cause(failed) instanceof RuntimeException own) {
+                throw own;
+            }
+            throw failed;
+        }
+    }
+
+    /** Replaces the failures whose cause is expected by a result. */
+    static <T extends @Nullable Object> CompletableFuture<T> unless(
+            CompletableFuture<T> call, Predicate<Throwable> isExpected, T otherwise) {
+        return call.exceptionallyCompose(failure -> isExpected.test(cause(failure))
+                ? CompletableFuture.completedFuture(otherwise)
+                : CompletableFuture.failedFuture(failure));
+    }
+}

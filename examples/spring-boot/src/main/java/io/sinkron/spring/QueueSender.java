@@ -1,0 +1,56 @@
+package io.sinkron.spring;
+
+import io.sinkron.Bytes;
+import io.sinkron.queue.Message;
+import io.sinkron.queue.MessageQueue;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Sends messages in step with Spring's transactions. The starter provides this bean.
+ *
+ * <pre>
+ * &#64;Transactional
+ * public void place(Order order) {
+ *     orders.save(order);
+ *     sender.send("placed", order);       // leaves after the commit, so the listener finds the row
+ * }
+ * </pre>
+ *
+ * <p>Within a transaction a message is encoded at once, and sent after the commit. A rollback drops it, also one to an
+ * earlier savepoint. Outside of a transaction it is sent at once, as by {@link MessageQueue#send}.
+ *
+ * <p>A message is lost if the process dies between the commit and the send. A send that fails then is logged as an
+ * error, and doesn't reach the caller, whose work is committed. Where that is not acceptable, use an outbox, such as the
+ * event registry of Spring Modulith.
+ *
+ * <p>A {@code String} is sent as UTF-8, {@code byte[]} and {@link Bytes} as they are, and other values as the JSON of
+ * their class. Thread-safe.
+ */
+@NullMarked
+public interface QueueSender {
+    /** The most messages that wait for one transaction. */
+    int MAX_PER_TRANSACTION = 100_000;
+
+    /**
+     * Sends a value with the default options.
+     *
+     * @param queue the queue's name
+     * @param value the content, or a whole {@link Message}
+     * @throws io.sinkron.SinkronException as {@link #send(String, Message)} does
+     */
+    default void send(String queue, Object value) {
+        send(queue, value instanceof Message<?> message ? message : Message.of(value));
+    }
+
+    /**
+     * Sends a message with its options, such as {@code Message.of(order).deduplicationId(order.id())}.
+     *
+     * @param queue the queue's name
+     * @param message the content and its options
+     * @throws IllegalArgumentException if the value can't be encoded, or the message is beyond a limit
+     * @throws IllegalStateException if {@link #MAX_PER_TRANSACTION} messages wait for this transaction
+     * @throws io.sinkron.SinkronException if a send outside of a transaction fails. With {@code sinkron.required=false},
+     *     also within a transaction while the cluster is away
+     */
+    void send(String queue, Message<?> message);
+}

@@ -1,0 +1,101 @@
+package io.sinkron.spring;
+
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.util.Assert;
+
+/**
+ * The starter's work that waits for the end of one transaction. Caches are written first, then messages are sent, then
+ * locks are released. So a listener or the next holder finds no old entry. Used by the transaction's thread alone.
+ */
+@NullMarked
+final class Transaction {
+    private static final Logger LOG = LoggerFactory.getLogger(Transaction.class);
+
+    private final long beganNanos = System.nanoTime();
+    private final Map<Object, Participant> participants = new LinkedHashMap<>();
+    private final List<Runnable> sends = new ArrayList<>();
+    private final List<Runnable> checks = new ArrayList<>();
+    private final List<Runnable> releases = new ArrayList<>();
+
+    /** How many sends there were at each savepoint. */
+    private final IdentityHashMap<Object, Integer> savepoints = new IdentityHashMap<>();
+
+    private volatile boolean hasEnded;
+
+    /** A cache that the transaction has used. */
+    interface Participant {
+        /** Drops the values that were loaded or put so far, because some of the transaction's work is undone. */
+        void dropValues();
+
+        /** Writes the changes, and the values that weren't dropped. */
+        void end(long beganNanos);
+    }
+
+    @SuppressWarnings("unchecked") // each owner has one class of participants
+    <P extends Participant> P participant(Object owner, Supplier<P> first) {
+        return (P) participants.computeIfAbsent(owner, absent -> first.get());
+    }
+
+    void sendAfterCommit(Runnable send) {
+        Assert.state(
+                sends.size() < QueueSender.MAX_PER_TRANSACTION,
+                "A transaction can send at most " + QueueSender.MAX_PER_TRANSACTION + " messages; split it");
+        sends.add(send);
+    }
+
+    /** Keeps a lock until the end. If its check throws, the transaction rolls back. */
+    void hold(Runnable check, Runnable release) {
+        checks.add(check);
+        releases.add(release);
+    }
+
+    boolean hasChecks() {
+        return !checks.isEmpty();
+    }
+
+    void check() {
+        checks.forEach(Runnable::run);
+    }
+
+    void savepoint(Object savepoint) {
+        savepoints.put(savepoint, sends.size());
+    }
+
+    void rollBackTo(Object savepoint) {
+        sends.subList(Math.min(savepoints.getOrDefault(savepoint, 0), sends.size()), sends.size())
+                .clear();
+        participants.values().forEach(Participant::dropValues);
+    }
+
+    boolean hasEnded() {
+        return hasEnded;
+    }
+
+    void end(boolean hasCommitted) {
+        hasEnded = true;
+        if (!hasCommitted) {
+            sends.clear();
+            participants.values().forEach(Participant::dropValues);
+        }
+        participants.values().forEach(cache -> run(() -> cache.end(beganNanos)));
+        sends.forEach(Transaction::run);
+        releases.forEach(Transaction::run);
+    }
+
+    /** An exception would make the caller repeat work that is committed, and keep the other steps from running. */
+    private static void run(Runnable step) {
+        try {
+            step.run();
+        } catch (RuntimeException failed) {
+            LOG.error("A step failed after the end of its transaction: {}", failed.getMessage(), failed);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+package io.sinkron.spring;
+
+import io.sinkron.ServiceKind;
+import io.sinkron.Sinkron;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+
+/** Finds the services that the application uses, from its annotations and its beans. Thread-safe. */
+@NullMarked
+final class UsedServices {
+    private final ConfigurableListableBeanFactory beans;
+    private final Set<ServiceKind> noted = ConcurrentHashMap.newKeySet();
+
+    UsedServices(ConfigurableListableBeanFactory beans) {
+        this.beans = beans;
+    }
+
+    void add(ServiceKind service) {
+        noted.add(service);
+    }
+
+    /** A bean that has the node itself may use any service. */
+    Set<ServiceKind> all() {
+        if (isInjected(Sinkron.class)) {
+            return EnumSet.allOf(ServiceKind.class);
+        }
+        Set<ServiceKind> used = EnumSet.noneOf(ServiceKind.class);
+        used.addAll(noted);
+        if (isInjected(QueueSender.class)) {
+            used.add(ServiceKind.QUEUES);
+        }
+        return used;
+    }
+
+    private boolean isInjected(Class<?> type) {
+        return Stream.of(beans.getBeanNamesForType(type))
+                .flatMap(bean -> Stream.of(beans.getDependentBeans(bean)))
+                .anyMatch(user -> !isOfStarter(user));
+    }
+
+    private boolean isOfStarter(String bean) {
+        String factory = beans.containsBeanDefinition(bean)
+                ? beans.getBeanDefinition(bean).getFactoryBeanName()
+                : null;
+        return factory != null
+                && Stream.of(SinkronAutoConfiguration.class, OptionalConfiguration.class)
+                        .anyMatch(configuration -> factory.startsWith(configuration.getName()));
+    }
+}

@@ -1,0 +1,60 @@
+package io.sinkron.spring;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ReflectionUtils;
+
+/** Reads the state of an application's objects without calling their methods, which might load a lazy association. */
+@NullMarked
+final class ValueFields {
+    private static final ClassValue<List<Field>> FIELDS = new ClassValue<>() {
+        @Override
+        protected List<Field> computeValue(Class<?> type) {
+            List<Field> fields = new ArrayList<>();
+            for (Class<?> at = type; at != null && !isOfJdk(at); at = at.getSuperclass()) {
+                Stream.of(at.getDeclaredFields())
+                        .sorted(Comparator.comparing(Field::getName))
+                        .forEach(fields::add);
+            }
+            fields.forEach(Field::trySetAccessible);
+            return List.copyOf(fields);
+        }
+    };
+
+    private ValueFields() {}
+
+    static boolean isOfJdk(Class<?> type) {
+        ClassLoader loader = type.getClassLoader();
+        return loader == null || loader.equals(ClassLoader.getPlatformClassLoader());
+    }
+
+    /** Returns the instance fields outside of the JDK's classes, in an order that is the same in every process. */
+    static List<Field> of(Class<?> type) {
+        return FIELDS.get(type).stream()
+                .filter(field -> !Modifier.isStatic(field.getModifiers()))
+                .toList();
+    }
+
+    /** Returns whether a static field of the object's own class refers to it, so that programs may use {@code ==}. */
+    static boolean isConstant(Object value) {
+        for (Field field : FIELDS.get(value.getClass())) {
+            if (Modifier.isStatic(field.getModifiers()) && field.getType().isInstance(value)) {
+                if (read(field, null) == value) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    /** @throws IllegalStateException if the field's module isn't open */
+    static @Nullable Object read(Field field, @Nullable Object owner) {
+        return ReflectionUtils.getField(field, owner);
+    }
+}

@@ -1,0 +1,86 @@
+package io.sinkron.spring;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.Type;
+import java.lang.reflect.WildcardType;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.ReactiveAdapter;
+import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.core.ResolvableType;
+import org.springframework.util.ClassUtils;
+
+/**
+ * The values that a caller of a cache expects.
+ *
+ * @param declared the type that each value must have
+ * @param rawClass its class, boxed
+ * @param usual the type as which values are written, and entries without a fingerprint are read; null if unknown
+ */
+@NullMarked
+record ValueType(
+        ResolvableType declared,
+        Class<?> rawClass,
+        @Nullable Type usual) {
+    private static final ResolvableType OBJECT = ResolvableType.forClass(Object.class);
+
+    /** Returns the type of a caller that takes any value. */
+    static ValueType any(@Nullable Type usual) {
+        return new ValueType(OBJECT, Object.class, usual);
+    }
+
+    /** Returns the type that a method caches. The configured class goes first if the method may return it. */
+    static ValueType of(Method method, Class<?> beanClass, @Nullable Class<?> configured) {
+        ResolvableType result = cached(returned(method, beanClass));
+        Class<?> rawClass = ClassUtils.resolvePrimitiveIfNecessary(result.toClass());
+        if (result.hasGenerics()) {
+            return new ValueType(result, rawClass, result.getType());
+        }
+        boolean isConfigured = configured != null && rawClass.isAssignableFrom(configured);
+        Type plain = result.isArray() ? result.getType() : rawClass;
+        return new ValueType(
+                ResolvableType.forType(plain),
+                rawClass,
+                isConfigured ? configured : rawClass == Object.class ? null : plain);
+    }
+
+    /** A suspending function of Kotlin returns {@code Object}, and names its result in its last parameter. */
+    private static ResolvableType returned(Method method, Class<?> beanClass) {
+        boolean isSuspending = KotlinDetector.isSuspendingFunction(method);
+        Type type = isSuspending
+                ? method.getGenericParameterTypes()[method.getParameterCount() - 1]
+                : method.getGenericReturnType();
+        ResolvableType resolved = ResolvableType.forType(GenericTypeResolver.resolveType(type, beanClass));
+        return isSuspending ? bound(resolved.getGeneric()) : resolved;
+    }
+
+    /** Spring caches the contents of an optional or a future, and a list of a stream's elements. */
+    private static ResolvableType cached(ResolvableType result) {
+        Class<?> type = result.toClass();
+        ReactiveAdapter later = ReactiveAdapterRegistry.getSharedInstance().getAdapter(type);
+        if (later != null && later.isMultiValue()) {
+            return ResolvableType.forClassWithGenerics(List.class, result.getGeneric());
+        }
+        return later != null || type == Optional.class || type == CompletableFuture.class
+                ? bound(result.getGeneric())
+                : result;
+    }
+
+    private static ResolvableType bound(ResolvableType type) {
+        if (type.getType() instanceof WildcardType wildcard) {
+            Type[] lower = wildcard.getLowerBounds();
+            return ResolvableType.forType(lower.length > 0 ? lower[0] : wildcard.getUpperBounds()[0]);
+        }
+        return type;
+    }
+
+    /** A cache may hold values of other types than its usual one; these are written as their own class. */
+    Type written(Object value) {
+        return usual != null && ResolvableType.forType(usual).toClass().isInstance(value) ? usual : value.getClass();
+    }
+}

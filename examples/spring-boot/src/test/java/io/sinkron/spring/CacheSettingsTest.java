@@ -1,0 +1,129 @@
+package io.sinkron.spring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.Codec;
+import io.sinkron.Sinkron;
+import io.sinkron.cache.CacheConfig;
+import io.sinkron.cache.CoherentCache;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.StandardEnvironment;
+
+@Timeout(120)
+class CacheSettingsTest {
+    private static CacheSettings settings(String... properties) {
+        Map<String, Object> source = new HashMap<>();
+        for (String property : properties) {
+            source.put(property.split("=", 2)[0], property.split("=", 2)[1]);
+        }
+        StandardEnvironment environment = new StandardEnvironment();
+        environment.getPropertySources().addFirst(new MapPropertySource("test", source));
+        return new CacheSettings(Binder.get(environment).bindOrCreate("sinkron", SinkronProperties.class), environment);
+    }
+
+    @Test
+    void eachOptionComesFromTheNearestPlaceThatSetsIt() {
+        CacheSettings settings = settings(
+                "spring.cache.cache-names=listed",
+                "spring.cache.caffeine.spec=maximumSize=500, expireAfterWrite=1s,expireAfterAccess=2h,recordStats",
+                "spring.cache.redis.time-to-live=90000",
+                "sinkron.cache-defaults.max-entries=50",
+                "sinkron.cache-defaults.values=local",
+                "sinkron.caches.own.max-entries=5",
+                "sinkron.caches.own.max-stored-size=1MB");
+        CacheConfig<?, ?> other = settings.config("other");
+        assertEquals(
+                List.of(Duration.ofSeconds(90), Duration.ofHours(2), 50),
+                List.of(other.timeToLive(), other.maxIdle(), other.maxEntries()));
+        CacheConfig<?, ?> own = settings.config("own");
+        assertEquals(
+                List.of(Duration.ofSeconds(90), 5, 1L << 20),
+                List.of(own.timeToLive(), own.maxEntries(), own.maxStoredBytes().orElseThrow()));
+        assertEquals(SinkronProperties.Values.LOCAL, settings.option("own", SinkronProperties.CacheOptions::values));
+        assertEquals(Set.of("listed", "own"), settings.names());
+    }
+
+    @Test
+    void whatCaffeinesSpecHasBeyondSinkronsOptionsIsLogged() {
+        try (Logs logs = new Logs()) {
+            CacheConfig<?, ?> config = settings(
+                            "spring.cache.caffeine.spec=expireAfterWrite=365d,softValues,maximumSize=7")
+                    .config("any");
+            assertEquals(List.of(Duration.ofDays(30), 7), List.of(config.timeToLive(), config.maxEntries()));
+            assertEquals(1, logs.with("WARN", "softValues").size(), logs::toString);
+            assertEquals(1, logs.with("WARN", "their limit").size(), logs::toString);
+        }
+    }
+
+    @Test
+    void aWrongDefaultAndAnAmbiguousNameAreNamed() {
+        Map.of(
+                        "sinkron.cache-defaults.max-entries:", List.of("sinkron.cache-defaults.max-entries=0"),
+                        "sinkron.caches[a:b]",
+                                List.of("sinkron.caches.a:b.timeout=1s", "sinkron.caches.ab.max-idle=1s"))
+                .forEach((words, properties) -> {
+                    String error = assertThrows(
+                                    IllegalStateException.class, () -> settings(properties.toArray(String[]::new)))
+                            .getMessage();
+                    assertTrue(error.contains(words), error);
+                });
+    }
+
+    @EnableCaching
+    static class Search {
+        @Cacheable("results")
+        public String result(int query) {
+            return "x".repeat(100_000);
+        }
+    }
+
+    @Test
+    void namesKeepTheirCharactersOrTheStartSaysHowToWriteThem() {
+        try (Sinkron node = Sinkron.inMemory();
+                var app = Apps.start(node, Search.class, (BeanFactoryPostProcessor) beans -> beans.getBean(
+                                StandardEnvironment.class)
+                        .getPropertySources()
+                        .addFirst(new MapPropertySource(
+                                "names",
+                                Map.of(
+                                        "sinkron.caches.user:profile.time-to-live", "1s",
+                                        "sinkron.caches[user.roles].time-to-live", "1s"))))) {
+            CacheManager manager = app.getBean(CacheManager.class);
+            assertEquals(Set.of("user:profile", "user.roles"), manager.getCacheNames());
+            for (String name : manager.getCacheNames()) {
+                CoherentCache<?, ?> cache =
+                        (CoherentCache<?, ?>) manager.getCache(name).getNativeCache();
+                assertEquals(Duration.ofSeconds(1), cache.config().timeToLive());
+            }
+            Apps.refused(List.of(node, "sinkron.caches.user.roles.time-to-live=1s"), "sinkron.caches[user.roles]");
+        }
+    }
+
+    @Test
+    void cachedValuesLeaveRoomForMessages() {
+        try (var app = Apps.start(
+                Search.class, "sinkron.state-budget=16MB", "sinkron.cache-defaults.durability=write-through")) {
+            for (int query = 0; query < 250; query++) {
+                app.getBean(Search.class).result(query);
+                app.getBean(Sinkron.class).queue("orders", Codec.utf8()).send("order");
+            }
+            assertEquals(
+                    250,
+                    app.getBean(Sinkron.class).queues().status("orders").stats().ready());
+        }
+    }
+}
