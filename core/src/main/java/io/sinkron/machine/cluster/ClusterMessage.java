@@ -27,7 +27,7 @@ public sealed interface ClusterMessage extends Message {
      * @param installedEpoch the newest view that the sender has installed, as a member or not; a node that hasn't
      *     installed the leader's current view can't join the next one
      * @param reachesQueues whether the sender's external queue store has answered, in use or not
-     * @param reachesMemory the same for the cache's external store
+     * @param reachesMemory the same for the cache's external store, unless the sender waits for it to install a view
      */
     record LeaseRequest(
             long sentAtNanos, Member self, long installedEpoch, boolean reachesQueues, boolean reachesMemory)

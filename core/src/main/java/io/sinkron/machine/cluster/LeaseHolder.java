@@ -24,6 +24,7 @@ public final class LeaseHolder {
     private long firstAskedNanos;
     private long lastAskedNanos;
     private boolean isReturned;
+    private boolean waitsForMemory;
     private long epochHeard = -1;
     private MemberStatus status = MemberStatus.MEMBER;
     private long placedByNanos;
@@ -126,6 +127,16 @@ public final class LeaseHolder {
      */
     public MemberStatus status() {
         return status;
+    }
+
+    /** Sets whether this node can't install the current view before the external main memory has taken some values. */
+    public void waitsForMemory(boolean waits) {
+        waitsForMemory = waits;
+    }
+
+    /** Whether its requests must tell the leader that this node waits for the external main memory. */
+    public boolean waitsForMemory() {
+        return waitsForMemory;
     }
 
     /** Returns the newest epoch that a leader has told this node; -1 before its first answer. */

@@ -42,6 +42,9 @@ import java.util.TreeSet;
  * <li>A prepared view is activated when every member has installed it. A member that dies or stalls meanwhile is
  *   excluded by a further view. All other changes wait for the activation, so that an unstable node can't delay it
  *   forever.
+ * <li>A member that waits for the external main memory doesn't stall. It has acknowledged writes to save, so its
+ *   exclusion would lose them, and would take its locks and clients out of service. The view stays prepared, the
+ *   members keep their leases, and other changes don't wait.
  * </ol>
  *
  * <p>The caller proposes the result of {@link #tick} to its own log in the same leadership, or not at all. It must
@@ -68,6 +71,8 @@ public final class ViewKeeper {
     private View current = View.EMPTY;
     private boolean active;
     private long requiredEpoch;
+    private long activeEpoch;
+    private boolean isMemoryExternal;
     private long startedAtNanos;
     private long earlierGrantsEndNanos;
     private long preparedAtNanos;
@@ -125,6 +130,11 @@ public final class ViewKeeper {
         return true;
     }
 
+    /** Sets whether the cache's main memory is in an external store. */
+    public void memoryIsExternal(boolean isExternal) {
+        isMemoryExternal = isExternal;
+    }
+
     /** Sets the members of the group, including those that are about to join. */
     public void groupChanged(Collection<NodeId> members, long now) {
         group.clear();
@@ -178,6 +188,7 @@ public final class ViewKeeper {
         // This leader doesn't know which view precedes an unfinished one, so it requires that the unfinished one is
         // installed.
         requiredEpoch = table.current().epoch();
+        activeEpoch = table.active().epoch();
         table.known().forEach(known -> latestStarts.put(known.node(), known.incarnation()));
         take(table.current(), table.current().epoch() == table.active().epoch(), now);
     }
@@ -205,6 +216,7 @@ public final class ViewKeeper {
         }
         if (active) {
             requiredEpoch = view.epoch();
+            activeEpoch = view.epoch();
         }
         proposed = Optional.empty();
         take(view, active, now);
@@ -378,7 +390,7 @@ public final class ViewKeeper {
         boolean blocked = false;
         for (Member member : current.members()) {
             if (!hasInstalled(member)) {
-                if (mayExclude(member, now)) {
+                if (mayExclude(member, now) || isOverdue(now) && waitsForMemory(peers.get(member.id()))) {
                     return change(now);
                 }
                 blocked = true;
@@ -440,7 +452,7 @@ public final class ViewKeeper {
                 && !isOutside(peer.self())
                 && !hasReturned(peer.self())
                 && !doomed.contains(peer.self().id())
-                && peer.hasInstalled(requiredEpoch)
+                && peer.hasInstalled(waitsForMemory(peer) ? activeEpoch : requiredEpoch)
                 && !isStalled(peer, now);
     }
 
@@ -477,7 +489,15 @@ public final class ViewKeeper {
     }
 
     private boolean isStalled(Peer peer, long now) {
-        return !active && now - preparedAtNanos >= options.installTimeoutNanos() && !peer.hasInstalled(current.epoch());
+        return isOverdue(now) && !peer.hasInstalled(current.epoch()) && !waitsForMemory(peer);
+    }
+
+    private boolean isOverdue(long now) {
+        return !active && now - preparedAtNanos >= options.installTimeoutNanos();
+    }
+
+    private boolean waitsForMemory(Peer peer) {
+        return isMemoryExternal && peer.isHeard() && !peer.reaches(Setting.EXTERNAL_MEMORY);
     }
 
     private boolean isCurrent(Peer peer) {

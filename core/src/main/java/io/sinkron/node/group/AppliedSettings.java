@@ -59,6 +59,7 @@ public final class AppliedSettings {
             raft.wantTimeouts(
                     settings.get(Setting.ELECTION_MIN_MILLIS), settings.get(Setting.ELECTION_MAX_MILLIS), now);
         }
+        views.memoryIsExternal(state.settings().is(Setting.EXTERNAL_MEMORY));
         long duration = state.settings().get(Setting.LEASE_MILLIS);
         if (duration != leaseMillis || state.longestLeaseMillis() != longestLeaseMillis) {
             leaseMillis = duration;

@@ -202,7 +202,8 @@ public final class LeaderLink {
         sendReturn(leader, now);
         lease.poll(self, installedEpoch, now)
                 .map(request -> request.reaching(
-                        reached.contains(Setting.EXTERNAL_QUEUES), reached.contains(Setting.EXTERNAL_MEMORY)))
+                        reached.contains(Setting.EXTERNAL_QUEUES),
+                        reached.contains(Setting.EXTERNAL_MEMORY) && !lease.waitsForMemory()))
                 .ifPresent(request -> leader.ifPresent(to -> outputs.send(to, request)));
         KeepAlives.Due due = keepAlives.due(now);
         due.ended().forEach(ended -> outputs.complete(ended.call(), ended.answer()));

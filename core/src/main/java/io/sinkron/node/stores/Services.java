@@ -1,5 +1,6 @@
 package io.sinkron.node.stores;
 
+import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.CacheUse;
 import io.sinkron.cluster.NodeEvent;
@@ -29,6 +30,7 @@ import io.sinkron.spi.Message;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.random.RandomGenerator;
 
 /**
@@ -36,9 +38,12 @@ import java.util.random.RandomGenerator;
  * Tells them of views, and tells the leader when they have installed one. Pure.
  */
 public final class Services {
+    private static final String VIEW = "view";
+
     private final NodeId self;
     private final long incarnation;
     private final long ringSeed;
+    private final long heldUpNanos;
     private final LineTable lines;
     private final CacheNode cache;
     private final Lender lender;
@@ -57,6 +62,8 @@ public final class Services {
     private boolean hasBeenMember;
     private boolean isServing;
     private boolean isAnnounced;
+    private OptionalLong pendingSince = OptionalLong.empty();
+    private boolean isHeldUp;
     private boolean isLeaving;
     private boolean isClosing;
 
@@ -74,6 +81,7 @@ public final class Services {
         this.self = options.self();
         this.incarnation = incarnation;
         this.ringSeed = options.ringSeed();
+        this.heldUpNanos = 2 * options.lease().installTimeoutNanos();
         this.lines = lines;
         QueueBroker broker = new QueueBroker(
                 options.queues(),
@@ -124,7 +132,29 @@ public final class Services {
 
     /** Returns until when this node may serve; {@code now} if it may not. */
     public long servesUntil(long now) {
-        return isServing ? lease.leaseEndNanos() : now;
+        return isServing || (isHeldUp && lease.isValid(now)) ? lease.leaseEndNanos() : now;
+    }
+
+    /**
+     * Notes that the view stays prepared for long, which only a wait for the external main memory allows. A node that
+     * has joined meanwhile then serves locks and clients, which need no active view.
+     */
+    private void watchView(ViewTable views, long now) {
+        boolean isPending = !views.isActive() && views.current().has(self, incarnation);
+        pendingSince =
+                !isPending ? OptionalLong.empty() : pendingSince.isPresent() ? pendingSince : OptionalLong.of(now);
+        boolean isExternal = stores.isExternal(Setting.EXTERNAL_MEMORY);
+        lease.waitsForMemory(isExternal && installedEpoch < views.current().epoch());
+        boolean wasHeldUp = isHeldUp;
+        isHeldUp = isExternal && isPending && now - pendingSince.getAsLong() >= heldUpNanos;
+        if (isHeldUp && !wasHeldUp) {
+            outputs.report(FindingCode.STORE_UNAVAILABLE.finding(
+                    VIEW,
+                    "caches, and the queues of a lost member, wait until the members have saved that member's cache"
+                            + " writes in the external store"));
+        } else if (wasHeldUp && !isHeldUp) {
+            outputs.resolve(FindingCode.STORE_UNAVAILABLE, VIEW);
+        }
     }
 
     /** Whether no view that this node knows has ever had this incarnation. */
@@ -265,6 +295,7 @@ public final class Services {
                 views.active().has(self, incarnation) && views.current().has(self, incarnation);
         serve(isMember && lease.isValid(now), now);
         announce();
+        watchView(views, now);
     }
 
     /** Stops serving if the lease has ended since the last check, so that waiting operations don't reach the stores. */

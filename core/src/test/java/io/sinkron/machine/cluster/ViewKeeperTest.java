@@ -335,6 +335,34 @@ class ViewKeeperTest {
     }
 
     @Test
+    void aMemberThatWaitsForTheExternalMemoryKeepsItsLeaseAndOthersJoinMeanwhile() {
+        keeper.memoryIsExternal(true);
+        lead(view(2, "n1", "n2"), false, 0);
+        for (int at = 0; at <= 5000; at += 250) {
+            ask(at, member("n1", 1), 2);
+            assertEquals(LEASE, ask(at, member("n2", 1), 1).orElseThrow().durationNanos());
+            assertEquals(NOTHING, tick(at));
+        }
+        ask(5000, member("n3", 1), 2);
+        assertEquals(prepare(2, member("n1", 1), member("n2", 1), member("n3", 1)), tick(5000));
+    }
+
+    @Test
+    void aMemberThatReachesTheExternalMemoryAndDoesNotInstallStalls() {
+        keeper.memoryIsExternal(true);
+        lead(view(1, "n1", "n2"), true, 0);
+        keeper.viewChanged(view(2, "n1", "n2"), false, 0);
+        ask(2000, member("n1", 1), 2);
+        LeaseRequest request = new LeaseRequest(2000 * MS, member("n2", 1), 1, true, true);
+        assertEquals(
+                0,
+                keeper.requested(NodeId.of("n2"), request, true, 0, 2000 * MS)
+                        .orElseThrow()
+                        .durationNanos());
+        assertEquals(prepare(2, member("n1", 1)), tick(2000));
+    }
+
+    @Test
     void anOutdatedIncarnationIsNotProposedButToldOfTheLaterOne() {
         lead(view(1, "n1"), true, 0, new Known(NodeId.of("n2"), 4));
         ask(0, member("n1", 1), 1);
