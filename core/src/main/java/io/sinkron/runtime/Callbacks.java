@@ -60,6 +60,17 @@ public final class Callbacks implements Executor {
         this.warnedNanos = new AtomicLong(platform.nanos() - WARN_NANOS);
     }
 
+    /**
+     * Returns callbacks for code that may block for long, so that it holds up none of these. They have their own spare
+     * threads, and their own pool unless the executor is the application's.
+     *
+     * @param part the part of their threads' names that tells them from these
+     */
+    public Callbacks apart(String part) {
+        String its = name + "-" + part;
+        return new Callbacks(platform, its, executor instanceof Platform.Pool ? platform.callbackPool(its) : executor);
+    }
+
     /** Returns the clock and the threads of the library. */
     public Platform platform() {
         return platform;

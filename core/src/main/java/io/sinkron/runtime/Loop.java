@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
@@ -56,6 +57,10 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
     private static final Logger LOG = LoggerFactory.getLogger("io.sinkron.runtime.EventLoop");
 
     private static final int MAILBOX_CAPACITY = 262_144;
+
+    /** The most calls of one service in the mailbox. So a flood leaves room for the other two, and for the peers. */
+    private static final int MAILBOX_SHARE = MAILBOX_CAPACITY / 4;
+
     private static final int TURN_INPUTS = 4_096;
     private static final long STOP_MILLIS = 5_000;
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -78,6 +83,9 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
     private final Ticker ticker;
     private final Thread loopThread;
     private final Map<Long, NewCall> open = new HashMap<>();
+    private final AtomicInteger lockCalls = new AtomicInteger();
+    private final AtomicInteger queueCalls = new AtomicInteger();
+    private final AtomicInteger cacheCalls = new AtomicInteger();
     private final AtomicLong nextCall = new AtomicLong(1);
     private final AtomicBoolean isStopping = new AtomicBoolean();
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -135,11 +143,26 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
     @Override
     public void call(Call call, Consumer<Answer> then) {
         NewCall made = new NewCall(call, call.id(), Meters.released(call), then);
-        if (isStopping.get() || !mailbox.offer(made)) {
-            made.end(isStopping.get() ? new Refusal.Closed() : new Refusal.Overloaded("mailbox", MAILBOX_CAPACITY));
-        } else if (stopped.isDone()) {
+        AtomicInteger share = shareOf(call);
+        if (isStopping.get()) {
             made.end(new Refusal.Closed());
+        } else if (share.get() >= MAILBOX_SHARE) {
+            made.end(new Refusal.Overloaded("mailbox", MAILBOX_SHARE));
+        } else {
+            share.incrementAndGet();
+            mailbox.put(made);
+            if (stopped.isDone()) {
+                made.end(new Refusal.Closed());
+            }
         }
+    }
+
+    /** Returns the count of its service's calls in the mailbox. The few of the cluster itself count with the locks. */
+    private AtomicInteger shareOf(Call call) {
+        if (call instanceof Call.Queue || call instanceof Call.ListQueues) {
+            return queueCalls;
+        }
+        return call instanceof Call.Cache ? cacheCalls : lockCalls;
     }
 
     @Override
@@ -426,6 +449,9 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
 
         @Override
         public void run(Machine n, long now) {
+            if (input instanceof Call call) {
+                shareOf(call).decrementAndGet();
+            }
             open.put(id, this);
             n.step(input, now);
         }

@@ -48,6 +48,11 @@ public abstract class Platform {
      */
     public abstract Pool pool(String name, int most, int waiting);
 
+    /** Creates a bounded pool for the application's code, which may block there. */
+    public Pool callbackPool(String name) {
+        return pool(name + "-callback", 8, Integer.MAX_VALUE);
+    }
+
     /**
      * Blocks the calling thread until a future is done, successfully or not, or the time is over. Works on any thread,
      * also in a pool that can't replace it, and runs no other task on it.

@@ -56,6 +56,7 @@ public final class SystemPlatform extends Platform {
      * idle. Continuations may block there; while all of its threads are blocked, further ones begin at their call's
      * deadline.
      */
+    @Override
     public Pool callbackPool(String name) {
         return threads.callbackPool(name + "-callback");
     }

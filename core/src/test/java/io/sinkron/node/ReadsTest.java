@@ -142,6 +142,8 @@ class ReadsTest {
         long call = group.call(follower, READ);
         assertEquals(
                 new Refusal.Overloaded("openCalls", bound), group.answer(call).orElseThrow());
+        call = group.call(follower, new LockCommand.ReadSessions("s"));
+        assertTrue(group.answer(call).isEmpty(), "the reads of consumers and stores have their own room");
         group.advance(2 * SECOND);
         call = group.call(follower, READ);
         assertTrue(group.answer(call).isEmpty(), "expired reads make room");

@@ -63,7 +63,7 @@ final class RedisChannel {
         Link(RedisServers.Server server) {
             this.server = server;
             this.confirmations = new Confirmations(
-                    options, server.needsWaitAof(), loop, commands -> dispatch(new Batch(this, commands)));
+                    options, server.needsWaitAof(), loop, commands -> dispatch(new Batch(this, commands, false)));
         }
 
         StatefulRedisConnection<byte[], byte[]> connection() {
@@ -76,9 +76,9 @@ final class RedisChannel {
      *
      * @param link null if there is no connection
      */
-    private record Batch(Link link, List<AsyncCommand<byte[], byte[], ?>> commands) {
+    private record Batch(Link link, List<AsyncCommand<byte[], byte[], ?>> commands, boolean isOfMemory) {
         Batch(Link link) {
-            this(link, new ArrayList<>());
+            this(link, new ArrayList<>(), false);
         }
     }
 
@@ -105,7 +105,11 @@ final class RedisChannel {
     private final EventExecutor loop;
     private final RedisOptions options;
     private final int maxOutstanding;
-    private final AtomicInteger outstanding = new AtomicInteger();
+
+    /** In a Redis Cluster the cache's memory shares a connection with queues. Each has its own count. */
+    private final AtomicInteger outstandingOfMemory = new AtomicInteger();
+
+    private final AtomicInteger outstandingOfOthers = new AtomicInteger();
     private final Reconnection reconnection = new Reconnection();
     private volatile boolean isClosed;
 
@@ -167,13 +171,16 @@ final class RedisChannel {
 
     /** Runs a script; what it answers. */
     CompletionStage<List<Object>> run(Call call) {
-        return runAll(List.of(call)).get(0);
+        Batch commands = new Batch(link);
+        CompletionStage<List<Object>> answer = enlist(call, false, commands);
+        dispatch(commands);
+        return answer;
     }
 
-    /** Runs scripts, sent together, each one on its own; what each one answers. */
+    /** Runs scripts on the cache's memory, sent together, each one on its own; what each one answers. */
     List<CompletionStage<List<Object>>> runAll(List<Call> calls) {
         List<CompletionStage<List<Object>>> stages = new ArrayList<>(calls.size());
-        Batch commands = new Batch(link);
+        Batch commands = new Batch(link, new ArrayList<>(), true);
         for (Call call : calls) {
             stages.add(enlist(call, false, commands));
         }
@@ -491,7 +498,7 @@ final class RedisChannel {
         }
         return answer.handle((reply, error) -> {
                     if (error != null && StoreErrors.isNoScript(error)) {
-                        Batch again = new Batch(link);
+                        Batch again = new Batch(link, new ArrayList<>(), commands.isOfMemory());
                         CompletionStage<List<Object>> second = enlist(call, true, again);
                         dispatch(again);
                         return second;
@@ -531,6 +538,7 @@ final class RedisChannel {
         if (isClosed) {
             return CompletableFuture.failedFuture(new StoreException("the store is closed", false));
         }
+        AtomicInteger outstanding = batch.isOfMemory() ? outstandingOfMemory : outstandingOfOthers;
         if (outstanding.incrementAndGet() > maxOutstanding) {
             outstanding.decrementAndGet();
             return CompletableFuture.failedFuture(

@@ -181,7 +181,7 @@ final class RedisServers implements AutoCloseable {
                 .sslOptions(tls)
                 .autoReconnect(false)
                 .disconnectedBehavior(ClientOptions.DisconnectedBehavior.REJECT_COMMANDS)
-                .requestQueueSize(2 * options.maxOutstanding() + 16)
+                .requestQueueSize(4 * options.maxOutstanding() + 16)
                 .timeoutOptions(TimeoutOptions.enabled())
                 .socketOptions(SocketOptions.builder()
                         .connectTimeout(options.connectTimeout())

@@ -20,7 +20,9 @@ import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueStore;
 import io.sinkron.spi.StoreException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -156,6 +158,26 @@ class RedisClusterTest {
                 received.addAll(bodies(repeated(store, queue, receive(1_000)).get(0)));
             }
             assertEquals(sent, received);
+        }
+    }
+
+    @Test
+    void aFloodOfTheCacheLeavesRoomForQueuesOnTheirSharedConnection() throws Exception {
+        RedisOptions options = RedisOptions.DEFAULT
+                .withBounds(10, 100, 65_536)
+                .withTimeouts(Duration.ofSeconds(30), Duration.ofSeconds(30));
+        try (ClusterProcesses cluster = new ClusterProcesses();
+                RedisStores stores = RedisStores.connect(cluster.node(0).uri(), options)) {
+            RedisProcess shared = cluster.node(cluster.nodeOf("{sinkron}:memory"));
+            StoreCalls.run(stores.queueStore(), "sinkron", new QueueOp.Claim(), StoreCalls.enqueue("a"));
+            shared.pause();
+            var flood = stores.memoryStore().execute(Collections.nCopies(20, new MemoryOp.GetFenced(Bytes.EMPTY, 1)));
+            var received = stores.queueStore().execute("sinkron", StoreCalls.EPOCH, List.of(StoreCalls.receive(1)));
+            Thread.sleep(100); // a refusal would have come by now
+            shared.resume();
+            assertEquals(
+                    List.of("a"), StoreCalls.bodies(StoreCalls.await(received).get(0)));
+            assertTrue(StoreCalls.failureOf(flood).getMessage().contains("already waiting"));
         }
     }
 }

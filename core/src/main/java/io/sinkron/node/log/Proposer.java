@@ -8,6 +8,7 @@ import io.sinkron.common.Command;
 import io.sinkron.common.Command.CommandBody;
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.common.Timers;
+import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.lock.LockTable;
@@ -23,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Gets this node's commands applied exactly once. It numbers them, sends them to the leader, sends them again after a
@@ -49,7 +51,14 @@ public final class Proposer {
     private final Timers<Pending> deadlines = new Timers<>();
     private final Timers<Pending> waitEnds = new Timers<>();
     private final List<Bytes> outbound = new ArrayList<>();
+    private final ServiceWindow<Pending> ofQueues;
+    private final ServiceWindow<Pending> ofCache;
     private int openCount;
+
+    /** The open commands that are callers' own. The stores bound theirs, and take no room from them. */
+    private int openCalls;
+
+    private long lastSubmitNanos;
     private long nextSequence = 1;
     private long nextResendNanos;
 
@@ -58,6 +67,8 @@ public final class Proposer {
         this.incarnation = incarnation;
         this.limits = limits;
         this.route = route;
+        this.ofQueues = new ServiceWindow<>(route.windowBytes(), pending -> pending.encoded.size());
+        this.ofCache = new ServiceWindow<>(route.windowBytes(), pending -> pending.encoded.size());
         this.endedAcquires = new EndedAcquires(limits.openCalls());
         this.nextResendNanos = now + limits.resendNanos();
     }
@@ -65,7 +76,7 @@ public final class Proposer {
     /** Takes a command; {@link #answered} takes its answer. Returns a refusal if the command can't be accepted. */
     public Optional<Refusal> submit(CommandBody body, Purpose purpose, long deadline, long now) {
         boolean isClient = purpose instanceof Purpose.ClientCall;
-        if (isClient && openCount >= limits.openCalls()) {
+        if (isClient && openCalls >= limits.openCalls()) {
             return Optional.of(new Refusal.Overloaded("openCalls", limits.openCalls()));
         }
         if (isClient && nextSequence - lowestOpen() >= limits.answerWindow()) {
@@ -87,7 +98,16 @@ public final class Proposer {
         Pending pending = new Pending(id, purpose, encoded);
         open.put(id.sequence(), pending);
         openCount++;
+        lastSubmitNanos = now;
+        if (purpose instanceof Purpose.StoreCall) {
+            pending.window = body instanceof MemoryCommand ? ofCache : ofQueues;
+            pending.isHeld = true;
+            pending.window.add(pending);
+            admit(now);
+            return Optional.empty();
+        }
         if (isClient) {
+            openCalls++;
             pending.body = body;
             pending.deadlineNanos = deadline;
             pending.deadline = deadlines.schedule(deadline, pending);
@@ -136,8 +156,20 @@ public final class Proposer {
         }
     }
 
+    private void admit(long now) {
+        Consumer<Pending> send = pending -> {
+            pending.isHeld = false;
+            dispatch(pending, now);
+        };
+        ofQueues.admit(send);
+        ofCache.admit(send);
+    }
+
     /** Returns false if this node leads and its log is full. The command then stays open and is tried again. */
     private boolean dispatch(Pending pending, long now) {
+        if (pending.isHeld) {
+            return true;
+        }
         pending.sentNanos = now;
         Optional<Boolean> here = route.proposeHere(pending.encoded, now);
         if (here.isPresent()) {
@@ -165,8 +197,9 @@ public final class Proposer {
         });
     }
 
-    /** Sends commands again that have had no answer for too long. */
+    /** Sends commands that have got room in their window, and those again that have had no answer for too long. */
     public void resend(long now) {
+        admit(now);
         if (now - nextResendNanos < 0) {
             return;
         }
@@ -365,6 +398,9 @@ public final class Proposer {
 
     /** Returns when {@link #expired}, {@link #waitsOver} or {@link #resend} is next needed. */
     public long deadline(long far) {
+        if (ofQueues.hasRoom() || ofCache.hasRoom()) {
+            return lastSubmitNanos;
+        }
         long first = waitEnds.earliest(deadlines.earliest(far));
         return openCount > waiting.size() && nextResendNanos - first < 0 ? nextResendNanos : first;
     }
@@ -380,8 +416,12 @@ public final class Proposer {
         pending.isDone = true;
         deadlines.cancel(pending.deadline);
         waitEnds.cancel(pending.waitEnd);
+        if (pending.window != null) {
+            pending.window.ended(pending);
+        }
         pending.encoded = Bytes.EMPTY;
         openCount--;
+        openCalls -= pending.purpose instanceof Purpose.ClientCall ? 1 : 0;
         if (pending.isWaiting) {
             waiting.remove(pending.id.sequence());
         } else {
@@ -406,6 +446,12 @@ public final class Proposer {
 
         /** The command if it is a client's call; otherwise null. */
         CommandBody body;
+
+        /** Its service's window if it is a store's command; otherwise null. */
+        ServiceWindow<Pending> window;
+
+        /** Whether it waits for room in that window. */
+        boolean isHeld;
 
         long deadlineNanos;
         Timers.Timer<Pending> deadline;

@@ -98,6 +98,12 @@ public final class RaftRoute implements Route {
                 : new Refusal.Overloaded("maxUncommittedBytes", maxUncommittedBytes);
     }
 
+    /** Both windows of all seven voters leave an eighth of the leader's uncommitted bytes to the locks. */
+    @Override
+    public long windowBytes() {
+        return maxUncommittedBytes / 16;
+    }
+
     @Override
     public boolean hasRemoteLeader() {
         Optional<NodeId> leader = raft.leader();

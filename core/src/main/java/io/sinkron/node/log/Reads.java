@@ -35,7 +35,8 @@ import java.util.TreeMap;
  * <p>A read is repeated if Raft refuses it, because there is no leader or the leader has changed or is busy, or if no answer
  * comes. At its deadline it ends as {@code Unavailable}: a read has no effect, so its outcome is never unknown.
  *
- * <p>At most {@code openCalls} at once. Pure.
+ * <p>At most {@code openCalls} reads of locks are open at once, and as many others, so that no flood of one kind keeps
+ * the other out. Pure.
  */
 public final class Reads {
     /** The pause after a known leader's first refusal of a read. It doubles, up to that for a read without an answer. */
@@ -49,6 +50,7 @@ public final class Reads {
     private final Map<Long, Read> asked = new HashMap<>();
 
     private final TreeMap<Long, List<Read>> confirmed = new TreeMap<>();
+    private int openOfLocks;
 
     public Reads(Raft raft, NodeLimits limits) {
         this.raft = raft;
@@ -80,13 +82,25 @@ public final class Reads {
      * accepted.
      */
     public Optional<Refusal> submit(CommandBody command, Asker asker, long deadlineNanos, long now) {
-        if (open.size() >= maxOpen) {
+        boolean isOfLocks = isOfLocks(command);
+        if ((isOfLocks ? openOfLocks : open.size() - openOfLocks) >= maxOpen) {
             return Optional.of(new Refusal.Overloaded("openCalls", maxOpen));
         }
         Read read = new Read(command, asker);
         open.open(read, deadlineNanos);
+        openOfLocks += isOfLocks ? 1 : 0;
         ask(read, now);
         return Optional.empty();
+    }
+
+    /** Keepalives and consumers read sessions. */
+    private static boolean isOfLocks(CommandBody command) {
+        return command instanceof LockCommand && !(command instanceof LockCommand.ReadSessions);
+    }
+
+    private void end(Read read, Answer answer, long now) {
+        openOfLocks -= isOfLocks(read.command) ? 1 : 0;
+        read.asker.answered(answer, now);
     }
 
     private void ask(Read read, long now) {
@@ -143,7 +157,7 @@ public final class Reads {
         for (List<Read> reads : reached.values()) {
             for (Read read : reads) {
                 if (open.close(read)) {
-                    read.asker.answered(read(read.command, state, clusterTimeMillis), now);
+                    end(read, read(read.command, state, clusterTimeMillis), now);
                     hasAnswered = true;
                 }
             }
@@ -185,7 +199,7 @@ public final class Reads {
         open.expire(until, read -> {
             asked.remove(read.attempt);
             String reason = raft.leader().isEmpty() ? "no leader" : "a majority did not confirm the read in time";
-            read.asker.answered(new Refusal.Unavailable(reason, 500), now);
+            end(read, new Refusal.Unavailable(reason, 500), now);
         });
     }
 

@@ -16,6 +16,11 @@ public interface Route {
     /** Returns the limit because of which the log has just refused a proposal. */
     Refusal.Overloaded fullness();
 
+    /** Returns how many bytes the queues, and the cache, of this node may have on their way through the log. */
+    default long windowBytes() {
+        return Long.MAX_VALUE;
+    }
+
     /** Whether another node is known to lead. */
     boolean hasRemoteLeader();
 }

@@ -37,12 +37,17 @@ public final class LineCalls {
     private static final Duration MAX_REQUEST = Duration.ofMinutes(11);
 
     private final Calls calls;
+
+    /** Loaders, writers, listeners and functions may block, so they get no thread that a continuation needs. */
+    private final Callbacks callbacks;
+
     private final LineTable table;
     private final LongSupplier clock;
     private final int maxValueBytes;
 
     public LineCalls(Calls calls, LineTable table, int maxValueBytes) {
         this.calls = calls;
+        this.callbacks = calls.callbacks().apart("cache");
         this.table = table;
         this.clock = calls.platform()::nanosRoundedUp;
         this.maxValueBytes = maxValueBytes;
@@ -100,7 +105,7 @@ public final class LineCalls {
 
     /** Runs the application's code, unless a cache has an executor of its own. */
     Callbacks callbacks() {
-        return calls.callbacks();
+        return callbacks;
     }
 
     /** The clock and the threads of the library. */

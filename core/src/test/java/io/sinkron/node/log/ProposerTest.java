@@ -13,10 +13,15 @@ import io.sinkron.common.Command.CommandId;
 import io.sinkron.lock.DeadlockPolicy;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockOwner;
+import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.machine.raft.RaftMessage.Proposals;
 import io.sinkron.node.NodeLimits;
 import io.sinkron.spi.MalformedMessageException;
+import io.sinkron.spi.MemoryOp;
+import io.sinkron.spi.MemoryValue;
+import io.sinkron.spi.QueueOp;
 import io.sinkron.wire.CommandWire;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,6 +33,7 @@ import org.junit.jupiter.api.Test;
 class ProposerTest {
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
     private static final NodeId SELF = NodeId.of("n1");
+    private static final Purpose STORE_CALL = new Purpose.StoreCall((answer, now) -> {});
 
     private final Leadership leadership = new Leadership();
     private final Proposer proposer = new Proposer(SELF, 1, NodeLimits.DEFAULT, leadership, 0);
@@ -57,6 +63,11 @@ class ProposerTest {
         @Override
         public Refusal.Overloaded fullness() {
             return new Refusal.Overloaded("bytes", 7);
+        }
+
+        @Override
+        public long windowBytes() {
+            return 2_500;
         }
 
         @Override
@@ -236,6 +247,42 @@ class ProposerTest {
         }
         Optional<Refusal> third = bounded.submit(new LockCommand.ReadGraph(), new Purpose.ClientCall(3, 0), SECOND, 0);
         assertEquals(new Refusal.Overloaded("openCalls", 2), third.orElseThrow());
+    }
+
+    @Test
+    void commandsOfStoresTakeNoRoomFromCalls() {
+        Proposer bounded = new Proposer(SELF, 1, limits(1, 100), leadership, 0);
+        bounded.submit(write(10), STORE_CALL, 0, 0);
+        assertEquals(
+                Optional.empty(), bounded.submit(new LockCommand.ReadGraph(), new Purpose.ClientCall(1, 0), SECOND, 0));
+    }
+
+    @Test
+    void commandsBeyondTheirServicesWindowWaitInOrderAndHoldUpNoOtherService() {
+        leadership.isRemote = true;
+        for (int bytes : new int[] {1_000, 1_000, 5_000, 10}) {
+            proposer.submit(write(bytes), STORE_CALL, 0, 0);
+        }
+        proposer.submit(new QueueCommand.Execute("q", 1, List.of(new QueueOp.Claim())), STORE_CALL, 0, 0);
+        acquire(7, 0, 0);
+        assertEquals(List.of(1L, 2L, 5L, 6L), outbound());
+        proposer.leaderChanged(0);
+        assertEquals(List.of(1L, 2L, 5L, 6L), outbound());
+
+        proposer.answered(new CommandId(SELF, 1, 1));
+        assertEquals(SECOND, proposer.deadline(2 * SECOND), "the long command passes only alone");
+        proposer.answered(new CommandId(SELF, 1, 2));
+        assertEquals(0, proposer.deadline(2 * SECOND));
+        proposer.resend(1);
+        assertEquals(List.of(3L), outbound());
+        proposer.answered(new CommandId(SELF, 1, 3));
+        proposer.resend(2);
+        assertEquals(List.of(4L), outbound());
+    }
+
+    private static MemoryCommand write(int bytes) {
+        MemoryValue value = new MemoryValue(1, false, Bytes.wrap(new byte[bytes]), 0, List.of());
+        return new MemoryCommand(List.of(new MemoryOp.PutIfNewer(Bytes.utf8("k"), 1, value)));
     }
 
     @Test
