@@ -38,10 +38,11 @@ public sealed interface CacheEvent<K> {
     record Emptied<K>() implements CacheEvent<K> {}
 
     /**
-     * Events are missing here, because this listener was too slow.
+     * Events may be missing before this one: the listener was too slow, its client has gone to another member, or a
+     * member has come or gone. Read again what you derive from the cache.
      *
      * @param <K> the type of the keys
-     * @param events how many
+     * @param events how many; a gap of unknown length counts as one
      */
     record Missed<K>(long events) implements CacheEvent<K> {}
 

@@ -24,6 +24,8 @@ public interface ClientDriver {
             lost(loss);
         } else if (effect instanceof NodeEffect.Compute compute) {
             compute(compute);
+        } else if (effect instanceof NodeEffect.Stop stop) {
+            stop(stop.reason());
         } else {
             throw new InvariantViolation("no rule for " + effect.getClass().getName());
         }
@@ -40,6 +42,11 @@ public interface ClientDriver {
     void lost(NodeEffect.Loss loss);
 
     void compute(NodeEffect.Compute compute);
+
+    /** Performs a {@link NodeEffect.Stop}. */
+    default void stop(String reason) {
+        throw new InvariantViolation("the node stops: " + reason);
+    }
 
     /** Uses a connection. A member has no such effect unless it was told of a connection. */
     default void connection(NodeEffect.OfConnection effect) {

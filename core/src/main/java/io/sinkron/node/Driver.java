@@ -30,8 +30,6 @@ public interface Driver extends ClientDriver {
             peers(peers);
         } else if (effect instanceof NodeEffect.Outnumbered by) {
             outnumbered(by.latest());
-        } else if (effect instanceof NodeEffect.Stop stop) {
-            stop(stop.reason());
         } else {
             ClientDriver.super.perform(effect);
         }
@@ -60,6 +58,6 @@ public interface Driver extends ClientDriver {
     /** Performs a {@link NodeEffect.Outnumbered}. */
     void outnumbered(long latest);
 
-    /** Performs a {@link NodeEffect.Stop}. */
+    @Override
     void stop(String reason);
 }

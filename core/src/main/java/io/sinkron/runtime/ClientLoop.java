@@ -63,6 +63,11 @@ public final class ClientLoop extends Loop<ClientNode> {
     }
 
     @Override
+    public void stop(String reason) {
+        fail(reason, null);
+    }
+
+    @Override
     List<Finding> presentFindings() {
         List<Finding> present = new ArrayList<>(StatusFindings.ofClient(node, SystemClock.nanos()));
         present.addAll(Findings.of(transport));

@@ -21,6 +21,7 @@ import io.sinkron.cluster.Settings;
 import io.sinkron.cluster.View;
 import io.sinkron.common.Arguments;
 import io.sinkron.common.Release;
+import io.sinkron.machine.cache.CacheEffect;
 import io.sinkron.machine.cluster.ClusterAnswer;
 import io.sinkron.machine.cluster.ClusterCommand;
 import io.sinkron.machine.cluster.FeatureLevelKeeper;
@@ -285,7 +286,11 @@ public final class Clusters implements ClusterService {
 
     @Override
     public Subscription subscribe(Consumer<NodeEvent> listener) {
-        return node.subscribe(listener);
+        return node.subscribe(event -> {
+            if (!(event instanceof NodeEvent.KeyChanged change && change.version() == CacheEffect.Changed.DROPPED)) {
+                listener.accept(event);
+            }
+        });
     }
 
     // Blocking forms

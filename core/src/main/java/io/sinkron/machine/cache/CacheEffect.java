@@ -49,7 +49,10 @@ public sealed interface CacheEffect {
      * Reports that a key which this node listens to was written, here or elsewhere. Best effort; never twice, and in
      * the order of the key's versions.
      */
-    record Changed(Bytes key, long version, ChangeKind kind) implements CacheEffect {}
+    record Changed(Bytes key, long version, ChangeKind kind) implements CacheEffect {
+        /** In place of a version: the change can't be told in its order, and its listeners have missed it. */
+        public static final long DROPPED = 0;
+    }
 
     /** A line of this node was invalidated by another node's write. */
     record Invalidated(Bytes key) implements CacheEffect {}

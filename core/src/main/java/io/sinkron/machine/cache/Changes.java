@@ -31,7 +31,7 @@ import java.util.TreeSet;
  * <p>To keep that order, a listener stores the last reported version of each key in a bounded table. When the table is
  * full it is emptied, and the node announces a higher <em>generation</em>. A writer's notification carries the
  * generation that the writer knew <em>when it wrote</em>. Notifications with a generation from before the table was
- * last emptied are dropped. So every accepted notification belongs to a write after the writer had heard of the new
+ * last emptied are reported as dropped. So every accepted notification belongs to a write after the writer had heard of the new
  * generation. That write came after all changes that were reported before, and has a higher version. Machine only.
  */
 final class Changes {
@@ -63,7 +63,11 @@ final class Changes {
     /** The number of announcements heard. Writes record it, to be compared with the listeners. */
     private long heard;
 
-    private record Listener(long incarnation, long generation, Set<String> regions, long since) {}
+    /** @param regions for each cache, the first of the announcements that have named it without a break */
+    private record Listener(long incarnation, Heard last, Map<String, Heard> regions) {}
+
+    /** An announcement, with the value of {@link #heard} after it. */
+    private record Heard(long generation, long since) {}
 
     Changes(Context context) {
         this(context, MAX_KEYS);
@@ -157,10 +161,14 @@ final class Changes {
     /** Takes a member's announcement. */
     void announced(NodeId from, Interest interest) {
         Listener known = listeners.get(from);
-        if (known == null || known.generation() < interest.generation()) {
+        if (known == null || known.last().generation() < interest.generation()) {
             long incarnation = context.view.member(from).orElseThrow().incarnation();
-            Set<String> regions = new HashSet<>(interest.regions());
-            listeners.put(from, new Listener(incarnation, interest.generation(), regions, ++heard));
+            Heard last = new Heard(interest.generation(), ++heard);
+            Map<String, Heard> regions = new HashMap<>();
+            for (String region : interest.regions()) {
+                regions.put(region, known == null ? last : known.regions().getOrDefault(region, last));
+            }
+            listeners.put(from, new Listener(incarnation, last, regions));
         }
     }
 
@@ -196,8 +204,10 @@ final class Changes {
     private void tell(Bytes key, long version, ChangeKind kind, long heardThen) {
         String region = CacheKeys.region(key);
         listeners.forEach((to, listener) -> {
-            if (heardThen >= listener.since() && listener.regions().contains(region)) {
-                context.outbox.send(to, new Changed(context.epoch(), key, version, kind, listener.generation()));
+            Heard first = listener.regions().get(region);
+            if (first != null && heardThen >= first.since()) {
+                Heard then = heardThen >= listener.last().since() ? listener.last() : first;
+                context.outbox.send(to, new Changed(context.epoch(), key, version, kind, then.generation()));
             }
         });
     }
@@ -209,6 +219,7 @@ final class Changes {
             return;
         }
         if (change.generation() < validFrom) {
+            context.outbox.changed(change.key(), CacheEffect.Changed.DROPPED, change.kind());
             return;
         }
         long hash = XxHash64.hash(change.key().array(), 0);

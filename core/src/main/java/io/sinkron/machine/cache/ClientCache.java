@@ -129,7 +129,9 @@ public final class ClientCache {
 
     private void changed(Notice notice) {
         long hash = XxHash64.hash(notice.key().array(), 0);
-        if (told.getOrDefault(hash, 0L) < notice.version()) {
+        if (notice.version() == CacheEffect.Changed.DROPPED) {
+            context.outbox.changed(notice.key(), notice.version(), notice.kind());
+        } else if (told.getOrDefault(hash, 0L) < notice.version()) {
             told.remove(hash);
             told.put(hash, notice.version());
             if (told.size() > MAX_TOLD) {

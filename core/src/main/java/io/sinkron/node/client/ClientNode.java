@@ -204,12 +204,16 @@ public final class ClientNode implements Machine {
         if (isIdle || now - stopEndNanos() >= 0) {
             stop = null;
             link.close(now);
-            commands.endAll(now);
-            requests.expire(now + FAR_NANOS);
-            cache.stop(now);
-            advanceCache();
+            endCalls();
             outputs.add(new NodeEffect.Complete(shutdown.call(), Flushed.ALL, Optional.empty()));
         }
+    }
+
+    private void endCalls() {
+        commands.endAll(now);
+        requests.expire(now + FAR_NANOS);
+        cache.stop(now);
+        advanceCache();
     }
 
     private long stopEndNanos() {
@@ -232,6 +236,11 @@ public final class ClientNode implements Machine {
         link.advance(now);
         if (stop != null) {
             advanceStop(stop);
+        }
+        if (!isStopping && !link.finalReason().isEmpty()) {
+            isStopping = true;
+            endCalls();
+            outputs.add(new NodeEffect.Stop(link.finalReason()));
         }
         if (!link.isOpen() || !link.status().isServing()) {
             reasons = link.reasons();

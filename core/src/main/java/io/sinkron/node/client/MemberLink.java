@@ -96,6 +96,7 @@ final class MemberLink {
     /** Why the client moves; empty if it has only found a better member. */
     private String moveReason = "";
 
+    private String finalReason = "";
     private long moveByNanos;
     private long spreadAtNanos;
     private long spreadPauseNanos = FIRST_SPREAD_NANOS;
@@ -189,6 +190,9 @@ final class MemberLink {
 
     /** Returns the refusal of a call that was never sent. */
     Refusal unavailable() {
+        if (!finalReason.isEmpty()) {
+            return new Refusal.Closed();
+        }
         return new Refusal.Unavailable(
                 isOpen() && status.isServing()
                         ? "this client's member was busy"
@@ -267,15 +271,15 @@ final class MemberLink {
 
     private void welcomed(long number, ClientMessage.Welcome welcome, long now) {
         if (clusterId != 0 && welcome.clusterId() != clusterId) {
-            search.failed(
+            foreign(
                     number,
                     "it belongs to another cluster (id " + Long.toHexString(welcome.clusterId())
                             + ") than the one that this client has used (id " + Long.toHexString(clusterId)
-                            + "); restart this process if the cluster was founded anew",
+                            + ")",
                     now);
             return;
         }
-        search.accept(number).ifPresent(found -> {
+        search.accept(number, welcome.status(), now).ifPresent(found -> {
             timeIs(welcome.clusterMillis(), found.greetedNanos(), now);
             clusterId = welcome.clusterId();
             connection = number;
@@ -289,6 +293,20 @@ final class MemberLink {
             outputs.publish(new NodeEvent.Connected(status.member(), address));
             listener.connected(now);
         });
+    }
+
+    /** Takes an attempt that has led to another cluster. */
+    void foreign(long number, String reason, long now) {
+        if (search.foreign(number, reason, now) && phase == Phase.SEARCHING) {
+            finalReason = "its addresses lead to another cluster (" + String.join("; ", search.reasons())
+                    + "); restart this process if the cluster was founded anew, recovered or restored";
+            close(now);
+        }
+    }
+
+    /** Returns why the client will never have a member again; empty while it may. */
+    String finalReason() {
+        return finalReason;
     }
 
     private void statusIs(ClientMessage.Status next, long now) {
@@ -346,7 +364,7 @@ final class MemberLink {
             listener.disconnected(now);
             outputs.add(new NodeEffect.Disconnect(connection, "the client stops"));
         }
-        search.end();
+        search.end(now);
         phase = Phase.CLOSED;
         readyUntilNanos = now;
     }
@@ -388,7 +406,7 @@ final class MemberLink {
     private void finishMove(long now) {
         boolean isLate = now - moveByNanos >= 0;
         if (moveReason.isEmpty() && (isLate || !search.hasAttempts())) {
-            search.end();
+            search.end(now);
             phase = Phase.OPEN;
             listener.stayed(now);
         } else if (isLate || listener.isDrained()) {

@@ -10,11 +10,14 @@ import io.sinkron.node.Outputs;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
@@ -24,7 +27,10 @@ import org.jspecify.annotations.NullMarked;
 /**
  * A client's attempts to connect. It tries the addresses in its own order, by rendezvous hashing (Thaler and
  * Ravishankar, 1998), so clients spread evenly without asking how many a member has. An attempt that hangs doesn't hold
- * up the next one (RFC 8305). Pure.
+ * up the next one (RFC 8305).
+ *
+ * <p>A balancer or a name may lead to another member each time, so a configured address is tried again while an attempt
+ * there hangs. Addresses that are likely to be silent are tried last, and all at once. Pure.
  */
 @NullMarked
 final class MemberSearch {
@@ -35,6 +41,18 @@ final class MemberSearch {
     /** The time between two pings of an unanswered greeting. Only an end that sends learns of a lost connection. */
     private static final long PING_NANOS = Duration.ofMillis(250).toNanos();
 
+    /** The most attempts at one address whose handshakes hang. */
+    private static final int MAX_OPENING = 4;
+
+    /** An attempt that hasn't opened after this time counts as silent, if it is given up. */
+    private static final long SILENT_NANOS = Duration.ofMillis(250).toNanos();
+
+    /** After this time a greeting gives way to another attempt at its address. It doubles each time. */
+    private static final long FIRST_GREETING_NANOS = Duration.ofMillis(500).toNanos();
+
+    /** For how long the client must find only another cluster before it gives up its own. */
+    private static final long FOREIGN_NANOS = Duration.ofSeconds(10).toNanos();
+
     private final ClientOptions options;
     private final RandomGenerator random;
     private final Outputs outputs;
@@ -44,6 +62,16 @@ final class MemberSearch {
     /** Why the last attempt at each address has failed. */
     private final TreeMap<String, String> failures = new TreeMap<>();
 
+    /** Whether the last attempt at an address was silent, or has opened. */
+    private final Map<String, Boolean> wasSilent = new HashMap<>();
+
+    /** Whether the client has reached its last member at that member's own address, or has had none. */
+    private boolean isDirect = true;
+
+    /** Since when a configured address leads to another cluster, and no other member has answered. */
+    private OptionalLong foreignSinceNanos = OptionalLong.empty();
+
+    private long greetingNanos = FIRST_GREETING_NANOS;
     private long lastConnection;
     private long nextNanos;
     private long pingAtNanos;
@@ -103,20 +131,53 @@ final class MemberSearch {
             return;
         }
         if (untried.isEmpty()) {
-            Set<String> all = new LinkedHashSet<>(preferred(known));
-            all.addAll(inOrder(options.servers().stream()));
-            all.addAll(inOrder(known.group().memberAddresses().keySet().stream().map(id -> address(id, known))));
-            last.forEach(all::remove);
-            all.addAll(last);
-            failures.keySet().retainAll(all);
-            attempts.values().forEach(attempt -> all.remove(attempt.address));
-            untried.addAll(all);
-            rounds++;
+            beginRound(known, last, staggerNanos, now);
         }
         nextNanos = now + staggerNanos;
-        if (!untried.isEmpty()) {
+        if (!untried.isEmpty() && !isDoubtful(untried.getFirst())) {
             connect(untried.remove(), now);
+        } else if (!untried.isEmpty()) {
+            untried.forEach(address -> connect(address, now));
+            untried.clear();
+            nextNanos = now + Math.min(staggerNanos, pause());
         }
+    }
+
+    private void beginRound(ClientMessage.Status known, List<String> last, long staggerNanos, long now) {
+        List<String> own =
+                inOrder(known.group().memberAddresses().keySet().stream().map(id -> address(id, known)));
+        Set<String> all = new LinkedHashSet<>(preferred(known));
+        all.addAll(inOrder(options.servers().stream()));
+        all.addAll(own);
+        last.forEach(all::remove);
+        all.addAll(last);
+        failures.keySet().retainAll(all);
+        wasSilent.keySet().retainAll(all);
+        all.removeIf(address -> {
+            List<Attempt> open = attempts.values().stream()
+                    .filter(attempt -> attempt.address.equals(address))
+                    .toList();
+            boolean isShared = options.servers().contains(address) && !own.contains(address);
+            return open.size() >= (isShared ? MAX_OPENING : 1)
+                    || !open.stream().allMatch(attempt -> hangs(attempt, staggerNanos, now));
+        });
+        all.stream().sorted(Comparator.comparing(this::isDoubtful)).forEach(untried::add);
+        rounds++;
+    }
+
+    private boolean hangs(Attempt attempt, long staggerNanos, long now) {
+        return now - attempt.sinceNanos >= (attempt.stage == Stage.OPENING ? staggerNanos : greetingNanos);
+    }
+
+    /** A client behind a balancer often can't reach the members' own addresses. */
+    private boolean isDoubtful(String address) {
+        return wasSilent.getOrDefault(address, !isDirect && !options.servers().contains(address));
+    }
+
+    /** After a round of failures the pause doubles, up to 0.8 s. */
+    private long pause() {
+        long pause = FIRST_PAUSE_NANOS << Math.min(rounds, MAX_DOUBLINGS);
+        return pause + random.nextLong(pause);
     }
 
     void connect(String address, long now) {
@@ -124,11 +185,28 @@ final class MemberSearch {
         outputs.add(new NodeEffect.Connect(lastConnection, address));
     }
 
-    /** Notes that a connection has opened; returns false if it is no attempt. */
+    /**
+     * Notes that a connection has opened; returns false if it is no attempt any more. Of two open attempts at one address
+     * only one goes on: they may have the same member, which keeps only a client's newest connection.
+     */
     boolean opened(long connection, int version, long now) {
-        return attempts.computeIfPresent(
-                        connection, (number, old) -> new Attempt(old.address, Stage.OPEN, version, now))
-                != null;
+        Attempt attempt = attempts.get(connection);
+        if (attempt == null) {
+            return false;
+        }
+        attempts.put(connection, new Attempt(attempt.address, Stage.OPEN, version, now));
+        wasSilent.put(attempt.address, false);
+        for (Map.Entry<Long, Attempt> each : List.copyOf(attempts.entrySet())) {
+            Attempt other = each.getValue();
+            if (each.getKey() == connection || other.stage == Stage.OPENING || !other.address.equals(attempt.address)) {
+                continue;
+            }
+            boolean isReplaced = now - other.sinceNanos >= greetingNanos;
+            greetingNanos *= isReplaced ? 2 : 1;
+            close(isReplaced ? each.getKey() : connection, "not needed", now);
+            return isReplaced;
+        }
+        return true;
     }
 
     /** Greets the members of all open attempts. The client must have no member, or it could see what they lack. */
@@ -144,20 +222,23 @@ final class MemberSearch {
     }
 
     /** Ends the search with an attempt that was accepted; empty if there is no such attempt. */
-    Optional<Found> accept(long connection) {
+    Optional<Found> accept(long connection, ClientMessage.Status member, long now) {
         Attempt attempt = attempts.get(connection);
         if (attempt == null || attempt.stage != Stage.GREETED) {
             return Optional.empty();
         }
         attempts.remove(connection);
-        end();
+        isDirect = attempt.address.equals(address(member.member(), member));
+        end(now);
+        wasSilent.put(attempt.address, false);
         return Optional.of(new Found(attempt.address, attempt.version, attempt.sinceNanos));
     }
 
     /** Closes all attempts, and forgets their failures. */
-    void end() {
-        attempts.keySet().forEach(connection -> outputs.add(new NodeEffect.Disconnect(connection, "not needed")));
-        attempts.clear();
+    void end(long now) {
+        List.copyOf(attempts.keySet()).forEach(connection -> close(connection, "not needed", now));
+        foreignSinceNanos = OptionalLong.empty();
+        greetingNanos = FIRST_GREETING_NANOS;
         untried.clear();
         failures.clear();
         rounds = 0;
@@ -168,16 +249,37 @@ final class MemberSearch {
         nextNanos = now + pauseNanos;
     }
 
-    /** Closes an attempt; ignores other connections. After a round of failures the pause doubles, up to 0.8 s. */
+    private void close(long connection, String reason, long now) {
+        Attempt attempt = Objects.requireNonNull(attempts.remove(connection));
+        outputs.add(new NodeEffect.Disconnect(connection, reason));
+        if (attempt.stage == Stage.OPENING && now - attempt.sinceNanos >= SILENT_NANOS) {
+            wasSilent.put(attempt.address, true);
+        }
+    }
+
+    /** Closes an attempt; ignores other connections. */
     void failed(long connection, String reason, long now) {
-        Attempt attempt = attempts.remove(connection);
+        Attempt attempt = attempts.get(connection);
         if (attempt == null) {
             return;
         }
-        outputs.add(new NodeEffect.Disconnect(connection, reason));
+        if (attempt.stage != Stage.OPENING) {
+            // A member that doesn't serve yet may be one of the client's own cluster.
+            foreignSinceNanos = OptionalLong.empty();
+        }
+        close(connection, reason, now);
         failures.put(attempt.address, reason);
-        long pause = FIRST_PAUSE_NANOS << Math.min(rounds, MAX_DOUBLINGS);
-        nextNanos = untried.isEmpty() ? now + pause + random.nextLong(pause) : now;
+        nextNanos = untried.isEmpty() ? now + pause() : now;
+    }
+
+    /** Closes an attempt that has led to another cluster. Returns whether the client's own cluster counts as gone. */
+    boolean foreign(long connection, String reason, long now) {
+        Attempt attempt = attempts.get(connection);
+        boolean isConfigured = attempt != null && options.servers().contains(attempt.address);
+        OptionalLong since = foreignSinceNanos;
+        failed(connection, reason, now);
+        foreignSinceNanos = isConfigured ? OptionalLong.of(since.orElse(now)) : since;
+        return isConfigured && now - since.orElse(now) >= FOREIGN_NANOS;
     }
 
     /** Closes the attempts that have taken too long, and pings those that wait for their welcome. */

@@ -200,6 +200,7 @@ public final class ServedClients implements Outputs.Clients {
                 confirmed.add(client);
             }
         };
+        // planted: client-07
         reads.submit(ANY_READ, read, now + ClientLimits.GREETING_NANOS, now).ifPresent(no -> read.answered(no, now));
     }
 

@@ -1,6 +1,7 @@
 package io.sinkron.service.lock;
 
 import io.sinkron.CallOptions;
+import io.sinkron.IndeterminateException;
 import io.sinkron.Refusal;
 import io.sinkron.UnavailableException;
 import io.sinkron.common.InvariantViolation;
@@ -9,6 +10,7 @@ import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.SessionExpiredException;
 import io.sinkron.machine.lock.LockAnswer.SessionOpened;
 import io.sinkron.node.NodeEffect.Loss;
+import io.sinkron.runtime.Failures;
 import io.sinkron.service.Blocking;
 import io.sinkron.service.Calls;
 import io.sinkron.service.Operation;
@@ -44,6 +46,7 @@ public final class Sessions {
     private final Claims claims = new Claims();
 
     private volatile @Nullable CompletableFuture<KeptSession> own;
+    private volatile @Nullable Operation<KeptSession> opening;
     private volatile boolean isClosed;
 
     /** @param ttl the time to live of the node's own session */
@@ -73,31 +76,48 @@ public final class Sessions {
             throw lost;
         });
         Operation<Grant> operation = wanted.begin(calls);
-        acquire(operation, wanted, true);
+        acquire(operation, wanted, true, "");
         return operation;
     }
 
-    /** If the first session turns out to be over, another is tried: nothing of these locks was lost with it. */
-    private void acquire(Operation<Grant> operation, Wanted wanted, boolean isFirst) {
+    /**
+     * If the first session turns out to be over, another is tried: nothing of these locks was lost with it. An opening
+     * is shared by all calls and has its own timeout, so a call that waits for longer begins the next one.
+     *
+     * @param trouble why the last opening ran out of time; empty if none has
+     */
+    private void acquire(Operation<Grant> operation, Wanted wanted, boolean isFirst, String trouble) {
         CompletableFuture<KeptSession> session = own();
+        Operation<KeptSession> itsOpening = opening;
         boolean isOpen = session.isDone();
-        (isOpen ? session : operation.inTime(session, Sessions::noneInTime)).whenComplete((opened, error) -> {
+        (isOpen ? session : operation.inTime(session, () -> noneInTime(trouble))).whenComplete((opened, error) -> {
             if (error != null) {
-                operation.fail(error);
+                Throwable cause = Failures.cause(error);
+                if (!isOpen && !operation.isOver() && itsOpening != null && itsOpening.isOver() && isPassing(cause)) {
+                    acquire(operation, wanted, isFirst, ": " + cause.getMessage());
+                } else {
+                    operation.fail(error);
+                }
                 return;
             }
-            opened.acquire(operation, isOpen && isFirst ? wanted : wanted.rest(operation), refused -> {
-                if (isFirst && refused instanceof SessionExpiredException) {
-                    acquire(operation, wanted, false);
-                } else {
-                    operation.fail(refused);
-                }
-            });
+            opened.acquire(
+                    operation, isOpen && isFirst && trouble.isEmpty() ? wanted : wanted.rest(operation), refused -> {
+                        if (isFirst && refused instanceof SessionExpiredException) {
+                            acquire(operation, wanted, false, trouble);
+                        } else {
+                            operation.fail(refused);
+                        }
+                    });
         });
     }
 
-    private static UnavailableException noneInTime() {
-        return new UnavailableException(new Refusal.Unavailable("no session could be opened in time", 500));
+    private static boolean isPassing(Throwable failure) {
+        return failure instanceof IndeterminateException
+                || (failure instanceof UnavailableException refused && refused.isRetryable());
+    }
+
+    private static UnavailableException noneInTime(String trouble) {
+        return new UnavailableException(new Refusal.Unavailable("no session could be opened in time" + trouble, 500));
     }
 
     /** Returns the node's own session; another one if that is over, as after an outage. */
@@ -116,7 +136,9 @@ public final class Sessions {
     private synchronized CompletableFuture<KeptSession> replace(@Nullable CompletableFuture<KeptSession> unusable) {
         CompletableFuture<KeptSession> present = own;
         if (present == null || present == unusable) {
-            present = open(ttl, "", claims).end();
+            Operation<KeptSession> next = open(ttl, "", claims);
+            opening = next;
+            present = next.end();
             own = present;
         }
         return present;

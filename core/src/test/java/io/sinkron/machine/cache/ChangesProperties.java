@@ -127,7 +127,8 @@ class ChangesProperties {
             for (CacheEffect effect : node.context.outbox.drain()) {
                 if (effect instanceof CacheEffect.Send send) {
                     way.add(new Letter(node.id, send.to(), send.message()));
-                } else if (effect instanceof CacheEffect.Changed change) {
+                } else if (effect instanceof CacheEffect.Changed change
+                        && change.version() != CacheEffect.Changed.DROPPED) {
                     told++;
                     Long last = heard.put(change.key(), change.version());
                     assertTrue(last == null || last < change.version(), change + " after " + last);

@@ -20,6 +20,7 @@ final class Connections {
     private final Connection.Context context;
     private final Backlog backlog;
     private final Set<EventLoop> haveReceived = ConcurrentHashMap.newKeySet();
+    private final SilentAddresses silent = new SilentAddresses();
     private volatile boolean isStopped;
 
     Connections(Sockets sockets, Connection.Context context) {
@@ -37,6 +38,10 @@ final class Connections {
 
     Connection.Context context() {
         return context;
+    }
+
+    SilentAddresses silent() {
+        return silent;
     }
 
     Backlog backlog() {

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -20,19 +21,24 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Opens one connection of a client: looks the name up, and tries its addresses until a member welcomes the client. The
- * look-up and each address have the time of a handshake. All on the connection's event loop.
+ * Opens one connection of a client: looks the name up, and tries its addresses until a member welcomes the client. An
+ * address that hangs doesn't hold up the next one (RFC 8305), and is tried last from then on. The look-up and each
+ * address have the time of a handshake. All on the connection's event loop.
  */
 @NullMarked
 @SuppressWarnings("FutureReturnValueIgnored") // a channel reports its failures to its handlers
 final class Dialer {
     private static final String TLS_HINT = "; the member is overloaded, or only one end uses TLS";
 
+    /** After this time the next address is tried as well. */
+    private static final int STAGGER_MILLIS = 200;
+
     private final Connections shared;
     private final Sockets sockets;
     private final EventLoop loop;
     private final TcpConnection connection;
     private final ArrayDeque<InetSocketAddress> untried = new ArrayDeque<>();
+    private final List<Attempt> attempts = new ArrayList<>(1);
 
     /** The most telling failure so far: a member's answer says more than an address without a member. */
     private String failure = "";
@@ -44,6 +50,7 @@ final class Dialer {
         sockets = shared.sockets();
         loop = sockets.loops().group().next();
         connection = new TcpConnection(shared, loop, address);
+        connection.whenOver(this::giveUp);
     }
 
     /** Begins to connect, from any thread. */
@@ -77,7 +84,7 @@ final class Dialer {
                 List<InetSocketAddress> found = new Names(sockets.loops(), UnaryOperator.identity()).all(asked);
                 connection.run(() -> {
                     timer.cancel(false);
-                    untried.addAll(found);
+                    untried.addAll(shared.silent().inOrder(found));
                     tryNext();
                 });
             });
@@ -87,11 +94,19 @@ final class Dialer {
     }
 
     private void tryNext() {
-        if (connection.isOver() || untried.isEmpty()) {
+        if (!connection.isOver() && !untried.isEmpty()) {
+            Attempt attempt = new Attempt(untried.remove());
+            attempts.add(attempt);
+            attempt.begin();
+        } else if (attempts.isEmpty()) {
             connection.end(failure);
-        } else {
-            new Attempt(untried.remove()).begin();
         }
+    }
+
+    /** Closes the attempts that are left. */
+    private void giveUp() {
+        untried.clear();
+        List.copyOf(attempts).forEach(Attempt::abandon);
     }
 
     private int timeoutMillis() {
@@ -106,12 +121,31 @@ final class Dialer {
     private final class Attempt extends SimpleChannelInboundHandler<Frame> {
         private final InetSocketAddress target;
         private final Future<?> timer;
+        private final Future<?> stagger;
         private Runnable close = () -> {};
         private boolean isOver;
 
         Attempt(InetSocketAddress target) {
             this.target = target;
             timer = afterTimeout(() -> fail("no answer within " + timeoutMillis() + " ms", false));
+            stagger = loop.schedule(this::hangs, STAGGER_MILLIS, TimeUnit.MILLISECONDS);
+        }
+
+        private void hangs() {
+            shared.silent().add(target);
+            tryNext();
+        }
+
+        private void end() {
+            isOver = true;
+            timer.cancel(false);
+            stagger.cancel(false);
+            attempts.remove(this);
+        }
+
+        void abandon() {
+            end();
+            close.run();
         }
 
         void begin() {
@@ -120,7 +154,6 @@ final class Dialer {
                         @Override
                         protected void initChannel(Channel fresh) {
                             close = fresh::close;
-                            connection.attempts(fresh);
                             sockets.channels().add(fresh);
                             sockets.tls().ifPresent(tls -> fresh.pipeline().addLast(tls.toMember(fresh.alloc())));
                             fresh.pipeline()
@@ -166,8 +199,9 @@ final class Dialer {
                 throw new BadFrameException(
                         "its certificate does not name member " + answer.member() + " of cluster " + answer.cluster());
             }
-            isOver = true;
-            timer.cancel(false);
+            end();
+            giveUp();
+            shared.silent().remove(target);
             connection.open(ctx, answer.agreed(shared.context()));
         }
 
@@ -189,9 +223,7 @@ final class Dialer {
             if (isOver) {
                 return;
             }
-            isOver = true;
-            timer.cancel(false);
-            close.run();
+            abandon();
             if (isAnswer || !hasAnswer) {
                 String at = target.getAddress().getHostAddress();
                 failure = connection.address().contains(at) ? why : why + " (at " + at + ")";

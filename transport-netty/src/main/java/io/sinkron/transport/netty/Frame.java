@@ -65,6 +65,12 @@ record Frame(byte[] content) {
         return maxLength - MIN_LENGTH - 1;
     }
 
+    /** Returns whether a connection's first four bytes are the length of a handshake's frame. */
+    static boolean beginsHandshake(ByteBuf first) {
+        int length = first.getInt(first.readerIndex());
+        return length >= MIN_LENGTH && length <= MAX_HANDSHAKE_LENGTH;
+    }
+
     /** A frame of the connection itself: handshake or keep-alive. */
     static ByteBuf control(ByteBufAllocator allocator, byte kind, byte[] body) {
         CRC32C crc = new CRC32C();

@@ -44,6 +44,9 @@ final class FrameDecoder extends ByteToMessageDecoder {
             return;
         }
         int length = in.getInt(in.readerIndex());
+        if (limit == Frame.MAX_HANDSHAKE_LENGTH && Tls.begins(in)) {
+            throw new BadFrameException(QuietLog.WITH_TLS);
+        }
         // planted: transport-01
         if (length < Frame.MIN_LENGTH || length > limit) {
             throw new BadFrameException("a frame's length is " + Integer.toUnsignedString(length) + ", allowed are "

@@ -8,6 +8,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.WriteBufferWaterMark;
+import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.ScheduledFuture;
@@ -15,6 +16,7 @@ import io.sinkron.NodeId;
 import io.sinkron.spi.Message.Lane;
 import io.sinkron.spi.VersionRange;
 import io.sinkron.transport.netty.QuietLog.Subject;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -364,7 +366,9 @@ final class Link {
         if (connecting.cause() != null) {
             // No socket could be created, for example because of too many open files. Netty never completes the close
             // future of such a channel.
-            wiring.log().warn(Subject.CONNECT, "cannot connect to node " + peer + ": " + connecting.cause());
+            if (!loop.isShuttingDown()) {
+                wiring.log().warn(Subject.CONNECT, "cannot connect to node " + peer + ": " + connecting.cause());
+            }
             lost();
             return;
         }
@@ -477,8 +481,11 @@ final class Link {
 
     /** Reads from the outgoing connection: the answer to the handshake, and signs of life. */
     private final class Outgoing extends SimpleChannelInboundHandler<Frame> {
+        private boolean wasActive;
+
         @Override
         public void channelActive(ChannelHandlerContext ctx) {
+            wasActive = true;
             if (wiring.tls().isEmpty()) {
                 hello(ctx.channel());
             }
@@ -487,7 +494,11 @@ final class Link {
         @Override
         public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
             if (event instanceof SslHandshakeCompletionEvent tls) {
-                if (!tls.isSuccess()) {
+                if (!tls.isSuccess() && (!wasActive || closed)) {
+                    ctx.close();
+                } else if (tls.cause() instanceof NotSslRecordException) {
+                    complain(ctx, QuietLog.WITHOUT_TLS);
+                } else if (!tls.isSuccess()) {
                     complain(ctx, "the TLS handshake failed: " + tls.cause());
                 } else if (!Credentials.ofPeer(ctx.pipeline().get(SslHandler.class))
                         .isMember(wiring.context().cluster(), peer.value())) {
@@ -539,7 +550,12 @@ final class Link {
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
             Throwable root = cause.getCause() == null ? cause : cause.getCause();
-            complain(ctx, String.valueOf(root.getMessage()));
+            if (packer != null && cause instanceof IOException) {
+                // A peer that stops resets its connections. The node reports one that stays away.
+                ctx.close();
+            } else {
+                complain(ctx, QuietLog.describe(root));
+            }
         }
 
         private void complain(ChannelHandlerContext ctx, String what) {

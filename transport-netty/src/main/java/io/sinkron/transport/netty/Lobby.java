@@ -140,6 +140,12 @@ final class Lobby {
                 return;
             }
             boolean isTls = sockets.tls().isPresent();
+            if (isTls ? Frame.beginsHandshake(in) : Tls.begins(in)) {
+                isSorted = true;
+                in.skipBytes(in.readableBytes());
+                sockets.refuseOtherKind(ctx);
+                return;
+            }
             long length = isTls ? Tls.recordBytes(in) : Frame.LENGTH_BYTES + in.getUnsignedInt(in.readerIndex());
             if (length <= MAX_FIRST_BYTES && in.readableBytes() < length) {
                 return;

@@ -225,7 +225,7 @@ public final class NettyTransport implements Transport {
      * {@inheritDoc}
      *
      * <p>A name is looked up anew for each call. The look-up, and each address, get
-     * {@link NettyTransportOptions#handshakeTimeoutMillis}.
+     * {@link NettyTransportOptions#handshakeTimeoutMillis}. While an address is silent, the next is tried after 200 ms.
      *
      * @throws IllegalStateException if this is no client's transport
      */

@@ -13,6 +13,11 @@ import org.slf4j.LoggerFactory;
  * made harmless first. Thread-safe.
  */
 final class QuietLog {
+    static final String WITH_TLS =
+            "the other end uses TLS, and this node doesn't; all members and clients need TLS, or none";
+    static final String WITHOUT_TLS =
+            "this node uses TLS, and the other end doesn't; all members and clients need TLS, or none";
+
     private static final Logger LOG = LoggerFactory.getLogger("io.sinkron.transport.netty");
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final int MAX_QUOTED = 200;
@@ -63,7 +68,7 @@ final class QuietLog {
         Throwable root =
                 failure instanceof DecoderException && failure.getCause() != null ? failure.getCause() : failure;
         if (root instanceof NotSslRecordException) {
-            return "it does not speak TLS";
+            return WITHOUT_TLS;
         }
         return quote(root.getMessage() == null ? root.toString() : root.getMessage());
     }

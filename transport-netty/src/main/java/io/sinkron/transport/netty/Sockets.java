@@ -82,6 +82,19 @@ record Sockets(
     void refuse(ChannelHandlerContext ctx, String reason) {
         counters.refused.increment();
         log.warn(Subject.REFUSED, "refused " + ctx.channel().remoteAddress() + ": " + reason);
+        answer(ctx, reason);
+    }
+
+    /**
+     * Closes a connection of which only one end uses TLS. The refusal is a plain frame: an end without TLS reads it,
+     * and one with TLS sees that it is none.
+     */
+    void refuseOtherKind(ChannelHandlerContext ctx) {
+        badInput(ctx.channel().remoteAddress(), tls.isPresent() ? QuietLog.WITHOUT_TLS : QuietLog.WITH_TLS);
+        answer(ctx, tls.isPresent() ? QuietLog.WITH_TLS : QuietLog.WITHOUT_TLS);
+    }
+
+    private static void answer(ChannelHandlerContext ctx, String reason) {
         byte[] text = QuietLog.quote(reason).getBytes(StandardCharsets.UTF_8);
         ctx.writeAndFlush(Frame.control(ctx.alloc(), Frame.REFUSED, text)).addListener(ChannelFutureListener.CLOSE);
         ctx.channel().config().setAutoRead(false);

@@ -46,6 +46,7 @@ final class TcpConnection implements Connection, Backlog.Holder {
     private @Nullable Writer writer;
 
     private long progressedNanos = System.nanoTime() - PROGRESS_NANOS;
+    private Runnable whenOver = () -> {};
     private boolean isOver;
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -134,9 +135,9 @@ final class TcpConnection implements Connection, Backlog.Holder {
         return isOver;
     }
 
-    /** Names the channel of a handshake, which ends with this connection. */
-    void attempts(Channel attempt) {
-        channel = attempt;
+    /** Sets what ends the handshakes that are under way when this connection ends. */
+    void whenOver(Runnable action) {
+        whenOver = action;
     }
 
     /** Takes one of the transport's places for connections; returns false if all are taken. */
@@ -170,6 +171,7 @@ final class TcpConnection implements Connection, Backlog.Holder {
         }
         isOver = true;
         writer = null;
+        whenOver.run();
         shared.backlog().close(this);
         if (channel != null) {
             channel.close();

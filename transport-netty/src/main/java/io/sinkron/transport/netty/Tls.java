@@ -41,6 +41,7 @@ public final class Tls {
     private static final String CLIENT_MARK = "client.sinkron.invalid";
 
     private static final int HANDSHAKE_RECORD = 22;
+    private static final int MAJOR_VERSION = 3;
     private static final int RECORD_HEADER_BYTES = 5;
 
     /** How long a connection that is closed waits for the other end to take the rest. */
@@ -219,6 +220,12 @@ public final class Tls {
         return first.getByte(at) == HANDSHAKE_RECORD
                 ? RECORD_HEADER_BYTES + first.getUnsignedShort(at + RECORD_HEADER_BYTES - Short.BYTES)
                 : 0;
+    }
+
+    /** Returns whether a connection's first bytes, two at least, begin a TLS handshake. */
+    static boolean begins(ByteBuf first) {
+        int at = first.readerIndex();
+        return first.getByte(at) == HANDSHAKE_RECORD && first.getByte(at + 1) == MAJOR_VERSION;
     }
 
     /** Returns whether a connection's first record claims to come from {@link #toMember}. */

@@ -129,8 +129,8 @@ class ClientTlsTest {
                 Node plain = Node.start("n2", Client.patient());
                 Client withTls = new Client(with(ofClients));
                 Client without = new Client()) {
-            withTls.assertFails(plain.address(), "only one end uses TLS");
-            without.assertFails(secured.address(), "only one end uses TLS");
+            withTls.assertFails(plain.address(), "this node uses TLS, and the other end doesn't");
+            without.assertFails(secured.address(), "the other end uses TLS, and this node doesn't");
         }
     }
 

@@ -1,6 +1,7 @@
 package io.sinkron.transport.netty;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,6 +10,8 @@ import io.sinkron.spi.Connection;
 import io.sinkron.spi.VersionRange;
 import io.sinkron.spi.contract.Note;
 import io.sinkron.transport.netty.Client.Pair;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +20,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -129,6 +133,35 @@ class ConnectionTest {
                 moved.clients.nextOpened();
             }
         }
+    }
+
+    /** Each handshake may take a minute, so only attempts side by side get past the silent addresses in time. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    @Timeout(50)
+    void theSilentAddressesOfANameHoldNoClientUp(@TempDir Path folder) throws Exception {
+        int port = member.transport.localAddress().getPort();
+        try (ServerSocket one = new ServerSocket(port, 50, InetAddress.getByName("127.0.0.2"));
+                ServerSocket two = new ServerSocket(port, 50, InetAddress.getByName("127.0.0.3"))) {
+            assertEquals(one.getLocalPort(), two.getLocalPort());
+            Path hosts = Files.writeString(
+                    folder.resolve("hosts"), "127.0.0.2 localhost\n127.0.0.3 localhost\n127.0.0.1 localhost\n");
+            System.setProperty(HOSTS_FILE, hosts.toString());
+            for (int i = 0; i < 10; i++) {
+                assertSame(client.transport.connect("localhost:" + port), client.ends.nextOpened());
+            }
+        }
+    }
+
+    @Test
+    void anAddressThatWasSilentComesLastUntilItAnswers() {
+        SilentAddresses silent = new SilentAddresses();
+        InetSocketAddress dead = InetSocketAddress.createUnresolved("dead", 1);
+        InetSocketAddress live = InetSocketAddress.createUnresolved("live", 1);
+        silent.add(dead);
+        assertEquals(List.of(live, dead), silent.inOrder(List.of(dead, live)));
+        silent.remove(dead);
+        assertEquals(List.of(dead, live), silent.inOrder(List.of(dead, live)));
     }
 
     private static NettyTransportOptions on(String host, int port) {

@@ -29,7 +29,7 @@ class FrameFuzzTest {
             EmbeddedChannel channel = new EmbeddedChannel(decoder);
             ByteArrayOutputStream read = new ByteArrayOutputStream();
             try {
-                channel.writeInbound(Unpooled.wrappedBuffer(input));
+                channel.writeInbound(Unpooled.copiedBuffer(input));
                 for (Frame frame = channel.readInbound(); frame != null; frame = channel.readInbound()) {
                     byte[] body = new byte[frame.body().remaining()];
                     frame.body().get(body);

@@ -180,14 +180,25 @@ public final class SimulatedNodes implements AutoCloseable {
 
     /** Starts a client, and waits until it serves. Returns its index, which follows those of the members. */
     public int addClient() {
+        return addClient(nodes.stream().map(member -> member.id().value()).toList());
+    }
+
+    /** As {@link #addClient()}, for a client that is given these addresses. */
+    public int addClient(List<String> servers) {
+        int index = startClient(servers);
+        until(() -> node(index).cluster().isReady());
+        return index;
+    }
+
+    /** Starts a client without waiting for it, and returns its index. */
+    public int startClient(List<String> servers) {
         NodeId id = NodeId.of("c" + (clients.size() + 1));
         SimulatedClient client = new SimulatedClient(id, machine(0).options(), world, random.split(id.value()));
         client.application(process -> {}, Duration.ofSeconds(30));
         clients.add(client);
+        client.servers(servers);
         client.start();
-        int index = nodes.size() + clients.size() - 1;
-        until(() -> node(index).cluster().isReady());
-        return index;
+        return nodes.size() + clients.size() - 1;
     }
 
     /** Returns the index of a client's member, as soon as it has one. */

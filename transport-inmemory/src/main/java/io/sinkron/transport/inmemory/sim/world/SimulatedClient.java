@@ -26,6 +26,7 @@ import org.jspecify.annotations.NullMarked;
 public final class SimulatedClient extends SimulatedHost {
     private final NodeOptions members;
     private final ClientDriver driver = new CommonEffects();
+    private List<String> servers;
     private ClientOptions options;
     private ClientNode node;
 
@@ -37,6 +38,12 @@ public final class SimulatedClient extends SimulatedHost {
     public SimulatedClient(NodeId name, NodeOptions members, World world, SeededRandom random) {
         super(name, world, random);
         this.members = members;
+        this.servers = members.founders().keySet().stream().map(NodeId::value).toList();
+    }
+
+    /** Gives its next starts other addresses than those of the founders, such as a balancer's. */
+    public void servers(List<String> addresses) {
+        servers = addresses;
     }
 
     /** Makes each message to and from this client take longer, as for a client in another zone. */
@@ -51,10 +58,7 @@ public final class SimulatedClient extends SimulatedHost {
         }
         boot();
         options = new ClientOptions(
-                ClientIds.of(id(), random.nextLong()),
-                members.founders().keySet().stream().map(NodeId::value).toList(),
-                members.limits().maxCommandBytes(),
-                members.cache());
+                ClientIds.of(id(), random.nextLong()), servers, members.limits().maxCommandBytes(), members.cache());
         node = new ClientNode(options, random.split("node" + starts()), localNanos());
         world.recorder().trace(id().value(), () -> "starts as " + options.self());
         world.observers().forEach(observer -> observer.clientStarted(id()));

@@ -1,0 +1,31 @@
+package io.sinkron.transport.netty;
+
+import java.net.InetSocketAddress;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+
+/** The addresses at which a client's last handshake hung. A name keeps those of dead machines for a while. Thread-safe. */
+@NullMarked
+final class SilentAddresses {
+    private static final int MAX = 256;
+
+    private final Set<InetSocketAddress> silent = new LinkedHashSet<>();
+
+    synchronized void add(InetSocketAddress address) {
+        if (silent.add(address) && silent.size() > MAX) {
+            silent.remove(silent.iterator().next());
+        }
+    }
+
+    synchronized void remove(InetSocketAddress address) {
+        silent.remove(address);
+    }
+
+    /** Returns the addresses with the silent ones at the end. */
+    synchronized List<InetSocketAddress> inOrder(List<InetSocketAddress> addresses) {
+        return addresses.stream().sorted(Comparator.comparing(silent::contains)).toList();
+    }
+}
