@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -103,6 +104,7 @@ class OperationTest {
     }
 
     @Test
+    @Tag("slow")
     void aBlockingCallGivesUpOnAStuckNodeThroughADerivedStage() {
         CompletableFuture<String> derived =
                 calls.outside(new CompletableFuture<>(), Duration.ZERO).thenApply(String::valueOf);

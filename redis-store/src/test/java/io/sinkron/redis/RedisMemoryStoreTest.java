@@ -21,6 +21,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The cache's memory against the reference table, and how long Redis remembers what isn't there. */
@@ -45,6 +46,7 @@ class RedisMemoryStoreTest {
 
     // covers cache P7
     @Test
+    @Tag("slow")
     void redisAnswersAsTheReferenceDoes() throws Exception {
         MemoryTable reference = new MemoryTable();
         SplittableRandom random = new SplittableRandom(7);
@@ -147,6 +149,7 @@ class RedisMemoryStoreTest {
     }
 
     @Test
+    @Tag("slow")
     void aSweepRemovesOnlyItsRange() throws Exception {
         List<Bytes> keys = new ArrayList<>();
         for (byte[] key : new byte[][] {{0, 3}, {0, 3, '*'}, {0, 3, -1, '?'}, {0, 3, 5, '[', 7}, {0, 3, 5}}) {

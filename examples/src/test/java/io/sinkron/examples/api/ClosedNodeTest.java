@@ -10,9 +10,11 @@ import io.sinkron.examples.testkit.Specification;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A server whose node has stopped sends its clients to another one. */
+@Tag("slow")
 class ClosedNodeTest {
     @Test
     void refusalsAreRetryableOverHttp() throws Exception {

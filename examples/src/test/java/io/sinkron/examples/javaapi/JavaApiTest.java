@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -95,6 +96,7 @@ class JavaApiTest {
     }
 
     @Test
+    @Tag("slow")
     void theGateTellsBreaksFromGrowth() throws Exception {
         List<JavaApi> before = compile("before", Change::before);
         List<JavaApi> after = compile("after", Change::after);

@@ -13,9 +13,11 @@ import java.io.ObjectOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The program refuses every Java object that a library would deserialize. */
+@Tag("slow")
 class SerialFilterTest {
     private static final String REFUSED = "refused";
 

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -54,6 +55,7 @@ class BadClientTest {
     }
 
     @Test
+    @Tag("slow")
     void aClientThatDoesNotReadIsDropped() throws Exception {
         try (RawPeer deaf = RawPeer.client(address)) {
             Connection connection = member.clients.nextOpened();

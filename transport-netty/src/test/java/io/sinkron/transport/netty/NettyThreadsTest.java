@@ -6,10 +6,12 @@ import io.sinkron.LeftThreads;
 import io.sinkron.Sinkron;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The threads of the transport end with its node. */
+@Tag("slow")
 class NettyThreadsTest {
     @Test
     void closingTheNodesLeavesNoThread(@TempDir Path directory) throws Exception {

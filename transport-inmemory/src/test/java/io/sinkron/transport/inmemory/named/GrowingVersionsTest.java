@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -53,6 +54,7 @@ class GrowingVersionsTest {
 
     @ParameterizedTest
     @EnumSource(Memory.class)
+    @Tag("slow")
     void overEmptyingAndDestroying(Memory memory) {
         try (SimulatedNodes three = new SimulatedNodes(memory)) {
             emptyAndDestroy(three, 0);

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -84,6 +85,7 @@ class TakenBackTest {
     }
 
     @Test
+    @Tag("slow")
     void anUpdateThatTheStoreHasInSpiteOfTheFailureIsNotAppliedTwice() {
         three.run(0, () -> cache(0).put("k", 10L));
         fails("merge");

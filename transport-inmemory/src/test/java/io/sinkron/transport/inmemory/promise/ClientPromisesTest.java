@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -276,6 +277,7 @@ class ClientPromisesTest {
     }
 
     @Test
+    @Tag("slow")
     void aClientThatFloodsAndDoesNotReadHarmsNoOther() {
         int member = cluster.memberOf(client);
         int neighbour = cluster.addClient();

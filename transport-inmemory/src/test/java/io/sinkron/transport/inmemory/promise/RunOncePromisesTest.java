@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -213,6 +214,7 @@ class RunOncePromisesTest {
     }
 
     @Test
+    @Tag("slow")
     void theFirstFeatureLevelHasNoTicks() {
         try (SimulatedNodes old = new SimulatedNodes(Memory.REPLICATED, node -> node.withLevel(FeatureLevel.V1))) {
             LockService locks = old.node(0).locks();

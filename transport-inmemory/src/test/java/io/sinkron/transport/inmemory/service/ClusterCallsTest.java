@@ -32,10 +32,12 @@ import io.sinkron.transport.inmemory.service.InterceptedNode.Rule;
 import java.io.InputStream;
 import java.util.Collections;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The calls of the cluster service that take several steps. */
+@Tag("slow")
 class ClusterCallsTest {
     @RegisterExtension
     private final InterceptedNode node = new InterceptedNode();

@@ -37,10 +37,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What each call of the lock service passes on to the node, and what it makes of the answer. */
+@Tag("slow")
 class LockCallsTest {
     @RegisterExtension
     private final InterceptedNode node = new InterceptedNode();

@@ -37,10 +37,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What each call of the queue service passes on to the node, and what it makes of the answer. */
+@Tag("slow")
 class QueueCallsTest {
     @RegisterExtension
     private final InterceptedNode node = new InterceptedNode();
