@@ -209,6 +209,13 @@ class ClientRequestsTest {
     }
 
     @Test
+    void aClientThatStopsConfirmsItsAnswersFirst() {
+        member.send(new Answered(1, ENQUEUED));
+        member.stop(1_000);
+        assertEquals(List.of(0L), confirmations());
+    }
+
+    @Test
     void aRepeatedReceiveWaitsForTheRestOfItsTime() {
         member.call(9_000, RECEIVE);
         member.pass(1_000);

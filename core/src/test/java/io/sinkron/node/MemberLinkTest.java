@@ -10,14 +10,18 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
+import io.sinkron.cache.Durability;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.Setting;
 import io.sinkron.cluster.Settings;
 import io.sinkron.cluster.View;
 import io.sinkron.common.ClientVersion;
 import io.sinkron.machine.cache.CacheAnswer;
+import io.sinkron.machine.cache.CacheRequest;
+import io.sinkron.machine.cache.LoanMessage;
 import io.sinkron.machine.client.ClientMessage;
 import io.sinkron.machine.client.ClientMessage.Answered;
 import io.sinkron.machine.client.ClientMessage.Goodbye;
@@ -228,6 +232,11 @@ class MemberLinkTest {
             boolean hasMember, long patienceMillis, long stoppedMillis) {
         long open = member.welcome(ALONE).call(60_000, PURGE);
         long command = member.call(60_000, Request.replicate(new LockCommand.PassTime()));
+        CacheRequest put = new CacheRequest.Put(
+                Bytes.utf8("k"), Bytes.EMPTY, CacheRequest.ANY_VERSION, 0, Durability.BACKED_UP, Optional.empty());
+        long write = member.call(60_000, (id, deadline) -> new Call.Cache(id, deadline, put));
+        member.send(new LoanMessage.Decide(
+                member.last(LoanMessage.Ask.class).number(), 1, 0, Optional.empty(), 0, CLUSTER_MILLIS));
         if (!hasMember) {
             member.reset();
         }
@@ -240,6 +249,7 @@ class MemberLinkTest {
         assertEquals(CacheAnswer.Flushed.ALL, member.answer(stop));
         assertInstanceOf(Refusal.OutcomeUnknown.class, member.answer(open));
         assertInstanceOf(Refusal.OutcomeUnknown.class, member.answer(command));
+        assertInstanceOf(Refusal.OutcomeUnknown.class, member.answer(write));
         assertEquals(
                 member.all(Connect.class).size() + 1,
                 member.all(Disconnect.class).size());

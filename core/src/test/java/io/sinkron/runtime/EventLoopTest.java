@@ -238,6 +238,7 @@ class EventLoopTest {
     void aNodeThatWaitsForItsPeerNamesIt() throws IOException {
         start(SELF, PEER);
         awaitTurn();
+        assertNotEquals(0L, told.get("belongsTo"));
         String reasons = loop.findings().toString();
         assertTrue(
                 reasons.contains("a new cluster waits until all of [n1, n2]")

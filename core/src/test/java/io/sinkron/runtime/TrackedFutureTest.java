@@ -1,6 +1,7 @@
 package io.sinkron.runtime;
 
 import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -225,5 +226,37 @@ class TrackedFutureTest {
                 .orTimeout(1, TimeUnit.MILLISECONDS);
         until(held::isDone);
         assertEquals(GRANT, held.getNow(""));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aThreadThatWaitsNeedsNoExecutor(boolean isDerived) throws Exception {
+        Callbacks forgetful = new Callbacks(new SystemPlatform("test"), "test", code -> {});
+        call.complete(GRANT);
+        Supplier<CompletableFuture<String>> held = () -> {
+            CompletableFuture<String> source = RevocableFuture.of(
+                    call,
+                    result -> result,
+                    () -> {},
+                    forgetful,
+                    SystemClock.nanos() + ofMinutes(9).toNanos(),
+                    false);
+            return isDerived ? source.thenApply(result -> result) : source;
+        };
+        assertEquals(GRANT, held.get().get());
+        assertEquals(GRANT, held.get().get(20, TimeUnit.SECONDS));
+        assertEquals(
+                GRANT, CompletableFuture.supplyAsync(() -> held.get().join()).get());
+    }
+
+    @Test
+    void theTimerOfAStageCanBeCancelled() {
+        SystemPlatform platform = (SystemPlatform) callbacks.platform();
+        for (TrackedFuture<?> stage : List.of(future, (TrackedFuture<?>) future.thenApply(String::length))) {
+            stage.after(Long.MAX_VALUE / 2, runs::incrementAndGet).run();
+        }
+        platform.release();
+        platform.awaitThreads(ofSeconds(20).toNanos());
+        assertEquals(0, runs.get());
     }
 }

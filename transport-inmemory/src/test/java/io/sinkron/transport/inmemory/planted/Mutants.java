@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.regex.Pattern;
 import org.objectweb.asm.ClassWriter;
 import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
@@ -71,10 +72,18 @@ final class Mutants {
         return all.size();
     }
 
-    List<MutationDetails> sample(int size, long seed) {
+    /** Returns a mutant's place and change, for people. */
+    static String name(MutationDetails mutant) {
+        return mutant.getFilename() + ":" + mutant.getLineNumber() + " " + mutant.getMethod() + ": "
+                + mutant.getDescription();
+    }
+
+    /** Draws from the mutants in whose names an expression is found. */
+    List<MutationDetails> sample(Pattern only, int size, long seed) {
         List<MutationDetails> shuffled = new ArrayList<>(all);
+        shuffled.removeIf(mutant -> !only.matcher(name(mutant)).find());
         Collections.shuffle(shuffled, new Random(seed));
-        return shuffled.subList(0, Math.min(size, all.size()));
+        return shuffled.subList(0, Math.min(size, shuffled.size()));
     }
 
     /** Writes the mutated class below a directory, and returns its file. */

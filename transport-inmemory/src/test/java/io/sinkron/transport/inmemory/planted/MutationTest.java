@@ -21,6 +21,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -46,6 +47,7 @@ class MutationTest {
     private static final String TESTS = "io\\.sinkron\\.(?!machine|wal|wire|spi|Architecture|.*\\.(planted|check|Log|"
             + "SimulationTest|Transfers|Determinism|CacheMix|StalledNodes|LeaseReads|RollingRestart|Applications)).*(Test|Properties)";
 
+    private static final Pattern ONLY = Pattern.compile(System.getProperty("sinkron.mutants.only", ""));
     private static final int SAMPLE = Integer.getInteger("sinkron.mutants", 200);
     private static final int FLOOR_PERCENT = 70;
     private static final int JVMS = 2;
@@ -78,7 +80,7 @@ class MutationTest {
     @Test
     void theTestsKillMostMutants() throws Exception {
         Mutants mutants = new Mutants(HuntProcess.project().resolve("core/target/classes"), MUTATED);
-        List<MutationDetails> sample = mutants.sample(SAMPLE, Effort.firstSeed());
+        List<MutationDetails> sample = mutants.sample(ONLY, SAMPLE, Effort.firstSeed());
         Path probes = Files.createTempDirectory(Files.createDirectories(directory), "probes");
         mutants.writeProbes(sample, probes);
         MutantRunner.prepare(directory, probes);
@@ -95,14 +97,7 @@ class MutationTest {
                     .toList());
             List<String> swap = List.of(
                     mutant.getClassName().asJavaName(), files.get(number).toString());
-            String line = "%s | %d | %s:%d %s | %s"
-                    .formatted(
-                            fate(runner, swap, covering),
-                            number,
-                            mutant.getFilename(),
-                            mutant.getLineNumber(),
-                            mutant.getMethod(),
-                            mutant.getDescription());
+            String line = fate(runner, swap, covering) + " | " + number + " | " + Mutants.name(mutant);
             System.out.println(line);
             return line;
         });
@@ -150,7 +145,10 @@ class MutationTest {
             return LauncherFactory.create()
                     .discover(LauncherDiscoveryRequestBuilder.request()
                             .selectors(DiscoverySelectors.selectClasspathRoots(Set.of(ofCore, ofThisModule)))
-                            .filters(ClassNameFilter.includeClassNamePatterns(TESTS), TagFilter.excludeTags("long"))
+                            .filters(
+                                    ClassNameFilter.includeClassNamePatterns(
+                                            System.getProperty("sinkron.mutants.tests", TESTS)),
+                                    TagFilter.excludeTags("long"))
                             .build());
         } finally {
             Thread.currentThread().setContextClassLoader(before);

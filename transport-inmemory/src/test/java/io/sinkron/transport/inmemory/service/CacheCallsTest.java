@@ -7,6 +7,7 @@ import static io.sinkron.transport.inmemory.service.InterceptedNode.assertGaps;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -34,8 +35,10 @@ import io.sinkron.cache.LineState;
 import io.sinkron.cache.LoadFailedException;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.cache.WriterFailedException;
+import io.sinkron.cluster.NodeEvent;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.machine.cache.CacheAnswer;
+import io.sinkron.machine.cache.CacheDescriptor;
 import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.cache.CacheRequest.Await;
 import io.sinkron.machine.cache.CacheRequest.Claim;
@@ -58,6 +61,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -121,6 +125,16 @@ class CacheCallsTest {
         node.failure(
                 UnavailableException.class,
                 node.sinkron.cache("other", Codec.utf8(), Codec.utf8()).whenOpen());
+    }
+
+    @Test
+    void theDescriptorThatADestructionAtTheFirstLevelLeavesIsFoundedAgain() {
+        open();
+        CacheRequest.Updater founding = node.calls(Update.class).get(0).updater();
+        Function<String, CacheRequest.Updater.Change> over = format -> founding.apply(
+                Optional.of(new CacheRequest.Updater.Present(new CacheDescriptor(5, format).encode(), 5, 0)), 0);
+        assertInstanceOf(CacheRequest.Updater.Change.NextGeneration.class, over.apply(""));
+        assertInstanceOf(CacheRequest.Updater.Change.Keep.class, over.apply("any"));
     }
 
     @Test
@@ -362,7 +376,10 @@ class CacheCallsTest {
             caller.interrupt();
             return true;
         });
-        assertThrows(CancelledException.class, () -> cache.get("k", key -> "loaded"));
+        assertRefusal(
+                "cancelled",
+                "may still take effect",
+                assertThrows(CancelledException.class, () -> cache.get("k", key -> "loaded")));
         assertTrue(Thread.interrupted());
         late.end();
         node.pass(100);
@@ -559,5 +576,20 @@ class CacheCallsTest {
                 List.of(Set.of("c"), Set.of()),
                 node.calls(Listen.class).stream().map(Listen::regions).toList());
         assertEquals(1, node.calls(Call.RemoveRegion.class).size());
+    }
+
+    @Test
+    void aLateEventOfAnEarlierGenerationIsDropped() {
+        CoherentCache<String, String> cache = open();
+        cache.put("old", "v");
+        cache.invalidateAll();
+        cache.put("new", "v");
+        node.pass(1_000);
+        List<CacheEvent<String>> events = new ArrayList<>();
+        cache.listen(events::add);
+        node.calls(Put.class)
+                .forEach(put -> node.tell(new NodeEvent.KeyChanged(put.key(), 1, CacheEvent.ChangeKind.CREATED)));
+        node.pass(100);
+        assertEquals(List.of(new CacheEvent.Changed<>("new", 1, CacheEvent.ChangeKind.CREATED)), events);
     }
 }

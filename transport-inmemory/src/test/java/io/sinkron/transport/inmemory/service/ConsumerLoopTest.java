@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Bytes;
 import io.sinkron.Codec;
 import io.sinkron.Refusal;
+import io.sinkron.UnavailableException;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockSession;
 import io.sinkron.lock.SessionExpiredException;
@@ -259,28 +260,41 @@ class ConsumerLoopTest {
                 node.until(() -> threads.stream().allMatch(thread -> thread.getState() == Thread.State.TERMINATED)));
     }
 
-    @Test
-    void anIdleHandlerTakesAMessageThatExceedsTheWindowsBytesAndTheOthersGoBack() {
-        Rule late = node.answer(
-                        Dequeue.class,
-                        new QueueAnswer.Received(
-                                Stream.of("a", "b", "c")
-                                        .map(ConsumerLoopTest::large)
-                                        .toList(),
-                                0,
-                                false))
-                .once();
-        node.holdCalls(Extend.class);
-        queue.subscribe(this::note, USUAL.concurrency(2));
+    /** Lets one of four handlers run, and answers the receive after it with these messages. */
+    private void receiveBesideAHandler(QueueAnswer.Delivery... messages) {
+        Rule late = node.holdAnswers(Dequeue.class).once();
+        send(1);
+        queue.subscribe(this::hang, USUAL.concurrency(4));
         late.awaitUse();
-        node.pass(50);
-        assertEquals(2, node.calls(Extend.class).size());
-        assertEquals(List.of("c"), node.calls(Nack.class).get(0).receipts());
+        node.answer(Dequeue.class, UNAVAILABLE).once();
+        node.answer(Dequeue.class, new QueueAnswer.Received(List.of(messages), 0, false))
+                .once();
+        late.end();
+        node.until(() -> !begun.isEmpty());
+        node.holdCalls(Extend.class);
+        node.holdCalls(Nack.class);
+        node.pass(170);
     }
 
-    private static QueueAnswer.Delivery large(String id) {
+    private static QueueAnswer.Delivery delivery(String id, int bytes, boolean isSuspect) {
         return new QueueAnswer.Delivery(
-                id, id, Bytes.wrap(new byte[3 << 20]), Map.of(), 4, Optional.empty(), 1, 0, 0, 0, false, 0);
+                id, id, Bytes.wrap(new byte[bytes]), Map.of(), 4, Optional.empty(), 1, 0, 0, 0, isSuspect, 0);
+    }
+
+    @Test
+    void onlyIdleHandlersTakeMessagesBeyondTheWindowsBytes() {
+        receiveBesideAHandler(Stream.of("a", "b", "c", "d")
+                .map(id -> delivery(id, 3 << 20, false))
+                .toArray(QueueAnswer.Delivery[]::new));
+        assertEquals(4, node.calls(Extend.class).size());
+        assertEquals(List.of("d"), node.calls(Nack.class).get(0).receipts());
+    }
+
+    @Test
+    void aSuspectWaitsFiftyMillisecondsForRunningHandlersAndComesAlone() {
+        receiveBesideAHandler(delivery("suspect", 0, true), delivery("next", 0, false));
+        assertEquals(50.0, (double) (last(Extend.class) - last(Dequeue.class)), 2);
+        assertEquals(List.of("next"), node.calls(Nack.class).get(0).receipts());
     }
 
     // Running
@@ -474,5 +488,11 @@ class ConsumerLoopTest {
         assertAbout(closeMillis, node.millisOf(consumer::close));
         assertEquals(handlerMillis > 3_000 ? 1 : 0, node.warnings("still run when the time for closing is over"));
         assertEquals("consumer of the queue 'q'", consumer.toString());
+    }
+
+    @Test
+    void aClosedNodeTakesNoConsumer() {
+        node.sinkron.close();
+        assertThrows(UnavailableException.class, () -> queue.subscribe(this::note));
     }
 }

@@ -15,6 +15,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.sinkron.Answer;
 import io.sinkron.Refusal;
 import io.sinkron.Sinkron;
+import io.sinkron.cluster.NodeEvent;
 import io.sinkron.common.Command;
 import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.queue.QueueRequest;
@@ -76,6 +77,7 @@ final class InterceptedNode implements InvocationInterceptor {
     private final List<Command.CommandId> grants = new ArrayList<>();
     private final List<Object> cancelled = new ArrayList<>();
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    private final List<Consumer<NodeEvent>> listeners = new ArrayList<>();
     private Consumer<NodeEffect.Loss> losses;
     private boolean areLossesTold = true;
     private long suspendedNanos;
@@ -96,6 +98,9 @@ final class InterceptedNode implements InvocationInterceptor {
                         made.stream()
                                 .filter(each -> arguments[0].equals(each.call.id()))
                                 .forEach(each -> cancelled.add(each.subject));
+                    }
+                    if (method.getName().equals("subscribe")) {
+                        listeners.add(cast(arguments[0]));
                     }
                     return method.invoke(real, arguments);
                 }
@@ -225,6 +230,11 @@ final class InterceptedNode implements InvocationInterceptor {
     /** Reports a loss that the node hasn't found. */
     void tell(NodeEffect.Loss loss) {
         losses.accept(loss);
+    }
+
+    /** Gives the node's listeners an event that the node hasn't published. */
+    void tell(NodeEvent event) {
+        listeners.forEach(listener -> listener.accept(event));
     }
 
     /** Keeps the losses that the node finds from the services, as if it lagged. */

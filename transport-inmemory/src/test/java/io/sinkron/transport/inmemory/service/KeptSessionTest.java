@@ -351,4 +351,26 @@ class KeptSessionTest {
         locks.clientSessions().giveBack(again);
         assertAbout(node.millis(), node.await(loss));
     }
+
+    @Test
+    void twoRequestsThatFindTheSessionOverOpenOneSuccessor() {
+        locks.openSession(Duration.ofHours(1), "").lock(A);
+        CompletableFuture<LockHandle> waiting = locks.lockAsync(A);
+        node.pass(100);
+        node.suspend(ofSeconds(28));
+        node.answer(Acquire.class, UNAVAILABLE);
+        assertThrows(UnavailableException.class, () -> locks.tryLock("b"));
+        node.failure(UnavailableException.class, waiting);
+        assertEquals(3, node.calls(OpenSession.class).size());
+    }
+
+    @Test
+    void aCancellationThatOvertakesItsCallEndsTheWait() {
+        locks.openSession().lock(A);
+        CompletableFuture<LockHandle> handle = locks.lockAsync(A);
+        node.during(Acquire.class, () -> handle.cancel(false));
+        node.pass(200);
+        assertTrue(handle.isCancelled());
+        assertEquals(List.of(), locks.administration().status("a").waiters());
+    }
 }

@@ -19,7 +19,9 @@ import io.sinkron.IdempotencyMismatchException;
 import io.sinkron.IndeterminateException;
 import io.sinkron.Refusal;
 import io.sinkron.UnavailableException;
+import io.sinkron.machine.queue.QueueReply;
 import io.sinkron.machine.queue.QueueRequest.Dequeue;
+import io.sinkron.node.Call;
 import io.sinkron.queue.ClientQueues;
 import io.sinkron.queue.ClientQueues.ClientMessage;
 import io.sinkron.queue.ClientQueues.Settled;
@@ -29,10 +31,13 @@ import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.MessageState;
 import io.sinkron.queue.QueueService;
 import io.sinkron.queue.QueueSettings;
+import io.sinkron.spi.QueueAnswer;
+import io.sinkron.spi.QueueInfo;
 import io.sinkron.spi.QueueOp.Ack;
 import io.sinkron.spi.QueueOp.Nack;
 import io.sinkron.transport.inmemory.service.InterceptedNode.Rule;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -168,6 +173,7 @@ class QueueCallsTest {
                         first.queues().size()));
         QueueService.QueuePage second = queues.queues(first.next(), 1);
         assertEquals(List.of(1L, ""), List.of(second.queues().get(0).stats().delayed(), second.next()));
+        assertEquals(2, queues.queues("", 10).queues().size());
         queues.pause("q");
         assertTrue(queues.status("q").stats().isPaused());
         queues.resume("q");
@@ -180,6 +186,16 @@ class QueueCallsTest {
         node.failure(BadRequestException.class, queues.queuesAsync("\ud800", 1, DEFAULT));
         node.failure(BadRequestException.class, queues.peekAsync("q", MessageState.READY, "no place", 1, DEFAULT));
         node.failure(BadRequestException.class, queues.redriveAsync("q", "a", List.of(), DEFAULT));
+    }
+
+    @Test
+    void aListOfLongNamesIsCutAtFourMebibytes() {
+        QueueSettings settings = QueueSettings.defaults().deadLetterQueue("d".repeat(224));
+        QueueAnswer.Counted counted = new QueueAnswer.Counted(0, 0, 0, 0, 0, 0, 0, 0, false, settings);
+        node.answer(
+                Call.ListQueues.class,
+                new QueueReply.QueueList(Collections.nCopies(5_000, new QueueInfo("n".repeat(500), 1, counted))));
+        assertEquals(4_096, queues.queues("", 10_000).queues().size());
     }
 
     @Test
