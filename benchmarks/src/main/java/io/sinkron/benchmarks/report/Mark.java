@@ -39,14 +39,23 @@ record Mark(String what, String figure, String beside, String ratio, String mark
         return new Mark(what, ours.text(), "", "", "≤ " + limit.text(), verdict(ours.value() <= limit.value()));
     }
 
+    /** Returns the row of a figure that is compared with another one, and has no mark. */
+    static Mark beside(String what, Figure ours, String other, Figure theirs) {
+        return new Mark(what, ours.text(), other + ": " + theirs.text(), ratio(ours, theirs), "", "");
+    }
+
     /** Returns the row of a mark that has no figure. */
     static Mark missing(String what, String why) {
         return new Mark(what, "", "", "", "", "not measured: " + why.replaceAll("[\\s|]+", " "));
     }
 
     private static Mark ratio(String what, Figure ours, String other, Figure theirs, String mark, boolean isMet) {
-        String ratio = String.format(Locale.ROOT, "%.2f ×", ours.value() / theirs.value());
-        return new Mark(what, ours.text(), other + ": " + theirs.text(), ratio, mark + " ×", verdict(isMet));
+        return new Mark(
+                what, ours.text(), other + ": " + theirs.text(), ratio(ours, theirs), mark + " ×", verdict(isMet));
+    }
+
+    private static String ratio(Figure ours, Figure theirs) {
+        return String.format(Locale.ROOT, "%.2f ×", ours.value() / theirs.value());
     }
 
     private static String verdict(boolean isMet) {

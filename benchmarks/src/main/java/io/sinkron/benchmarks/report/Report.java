@@ -106,6 +106,7 @@ public final class Report {
         part(FailOver.NAME, FailOver.TITLE, () -> FailOver.measure(isShort ? 3 : 9));
         part(IdleServers.NAME, IdleServers.TITLE, () -> IdleServers.measure(release, isShort ? 4_000 : 30_000));
         part(IdleClients.NAME, IdleClients.TITLE, () -> IdleClients.measure(isShort ? 10_000 : 30_000, LOG));
+        part(CacheBesideQueue.NAME, CacheBesideQueue.TITLE, CacheBesideQueue::measure);
         RedisServers redis = RedisServers.start(givenRedis, directory);
         if (!redis.uri().isEmpty()) {
             page.addCondition("Redis " + redis.version() + ".");
