@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.sinkron.CertificateExpiry;
 import io.sinkron.Sinkron;
+import io.sinkron.cluster.CacheUse;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.cluster.StateContents;
@@ -29,6 +30,9 @@ final class TaggedMeters {
 
     private static final String OTHER_QUEUES = "(others)";
 
+    /** Smaller caches have no meters. */
+    private static final int MAX_CACHES = 100;
+
     private static final Family MESSAGES =
             gauge("queue.messages", null, "Messages of the queues that this node owns, by state");
     private static final Family AGE = gauge("queue.oldest.message.age", "seconds", "Age of the oldest message");
@@ -39,6 +43,15 @@ final class TaggedMeters {
     private static final Family KIND = gauge("state.kind", "bytes", "Heap that the replicated state occupies, by kind");
     private static final Family LARGEST =
             gauge("state.largest", "bytes", "Heap that the largest queues and caches occupy in the replicated state");
+    private static final Family STORED_ENTRIES =
+            gauge("cache.stored.entries", null, "Entries of a cache in the whole cluster");
+    private static final Family STORED = gauge("cache.stored", "bytes", "Size of a cache in the whole cluster");
+    private static final Family STORED_LOADED =
+            gauge("cache.stored.loaded", "bytes", "Room that the loaded values of a cache take in the whole cluster");
+    private static final Family STORED_LIMIT =
+            gauge("cache.stored.limit", "bytes", "The maxStoredBytes of a cache that has it");
+    private static final Family STORED_EVICTIONS =
+            counter("cache.stored.evictions", "Entries that the cluster has evicted from a cache");
     private static final Family CLIENTS = gauge("member.clients", null, "Clients of each member, as this node knows");
     private static final Family RELEASE = gauge("member.release", null, "Always 1: the release of each live member");
     private static final Family FINDINGS = gauge("findings", null, FindingMeters.HELP);
@@ -140,6 +153,7 @@ final class TaggedMeters {
                 .forEach(queue -> add(read, LARGEST.with("kind", "queue", "name", queue.name()), queue.bytes()));
         contents.largestCaches()
                 .forEach(cache -> add(read, LARGEST.with("kind", "cache", "name", cache.name()), cache.bytes()));
+        status.state().caches().stream().limit(MAX_CACHES).forEach(cache -> add(read, cache));
         for (int i = 0; i < owned.size(); i++) {
             QueueStats stats = owned.get(i).stats();
             String queue = i < MAX_QUEUES ? owned.get(i).queue() : OTHER_QUEUES;
@@ -155,6 +169,16 @@ final class TaggedMeters {
             }
         }
         return read;
+    }
+
+    private static void add(Map<Series, Double> read, CacheUse cache) {
+        add(read, STORED_ENTRIES.with("cache", cache.name()), cache.entries());
+        add(read, STORED.with("cache", cache.name()), cache.bytes());
+        add(read, STORED_LOADED.with("cache", cache.name()), cache.loadedBytes());
+        add(read, STORED_EVICTIONS.with("cache", cache.name()), cache.evictions());
+        if (cache.maxStoredBytes() != Long.MAX_VALUE) {
+            add(read, STORED_LIMIT.with("cache", cache.name()), cache.maxStoredBytes());
+        }
     }
 
     private static void add(Map<Series, Double> read, Series series, long number) {

@@ -13,6 +13,8 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
+import io.sinkron.cache.CacheConfig;
+import io.sinkron.cache.CoherentCache;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -57,6 +59,32 @@ class SinkronMetricsTest {
             while (!simple.find("sinkron.queue.messages").gauges().isEmpty()) {
                 Thread.sleep(5);
             }
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void aCacheShowsItsSizeAndItsEvictions() throws InterruptedException {
+        try (SinkronMetrics meters = new SinkronMetrics(node, Duration.ofMillis(10))) {
+            meters.bindTo(simple);
+            CoherentCache<String, String> pages = node.cache(
+                    CacheConfig.builder("pages").maxStoredBytes(15_000).build());
+            pages.put("a", "x".repeat(10_000));
+            pages.put("b", "x".repeat(10_000));
+            while (simple.find("sinkron.cache.stored.evictions").functionCounters().stream()
+                    .noneMatch(counter -> counter.count() == 1)) {
+                Thread.sleep(5);
+            }
+            meters.refresh().join();
+            assertEquals(
+                    1,
+                    simple.get("sinkron.cache.stored.entries")
+                            .tag("cache", "pages")
+                            .gauge()
+                            .value());
+            assertEquals(10_250, simple.get("sinkron.cache.stored").gauge().value(), 50);
+            assertEquals(
+                    15_000, simple.get("sinkron.cache.stored.limit").gauge().value());
         }
     }
 
