@@ -71,6 +71,16 @@ public enum FindingCode {
     /** A queue came back from its store older than what was acknowledged. */
     QUEUE_LOST_WRITES(
             ERROR, "Send the missing messages again, and check how the store persists and replicates.", QUEUES),
+    /** Messages have died in a queue that has no dead-letter queue, so they are gone. */
+    MESSAGES_DROPPED(
+            ERROR, "Give the queue a dead-letter queue, and look for the failures in its consumers' logs.", QUEUES),
+    /** The member's event loop fell so far behind that calls were refused, or messages of other nodes dropped. */
+    OVERLOADED(
+            ERROR,
+            "Look for long pauses and a lack of processor time, or make fewer calls at once.",
+            LOCKS,
+            QUEUES,
+            CACHES),
     /** A member is not live. */
     MEMBER_DOWN(WARNING, "Start the member, or remove it from the cluster.", LOCKS, QUEUES, CACHES),
     /** The cluster has several voters, and stops if one more fails. */

@@ -38,6 +38,7 @@ public final class Findings {
 
     private final LongSupplier clock;
     private final Map<FindingId, Reported> reported = new LinkedHashMap<>();
+    private long refusedInputs;
 
     /** What makes two findings the same one. */
     record FindingId(String code, String subject) {
@@ -95,6 +96,15 @@ public final class Findings {
 
     private void expire(long now) {
         reported.values().removeIf(entry -> now - entry.atNanos() >= entry.forNanos());
+    }
+
+    /** Takes the number of inputs that have found the node's mailbox full since the start. */
+    synchronized void inputsRefused(long total) {
+        if (total > refusedInputs) {
+            refusedInputs = total;
+            happened(FindingCode.OVERLOADED.finding("the node's mailbox was full, so " + total
+                    + " calls and messages were refused or dropped since its start"));
+        }
     }
 
     /** Takes an event of the node. Those that tell of trouble become findings. */

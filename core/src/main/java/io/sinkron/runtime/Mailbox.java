@@ -4,6 +4,7 @@ import io.sinkron.node.Input;
 import io.sinkron.node.Machine;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
@@ -15,6 +16,7 @@ import java.util.function.LongSupplier;
 final class Mailbox {
     private final ConcurrentLinkedQueue<Task> inputs = new ConcurrentLinkedQueue<>();
     private final AtomicInteger size = new AtomicInteger();
+    private final AtomicLong refused = new AtomicLong();
     private final int capacity;
     private final LongSupplier clock;
     private volatile Thread reader;
@@ -41,6 +43,7 @@ final class Mailbox {
     /** Puts an input from outside; returns false if there is no room. */
     boolean offer(Task task) {
         if (size.get() >= capacity) {
+            refused.incrementAndGet();
             return false;
         }
         put(task);
@@ -62,7 +65,14 @@ final class Mailbox {
     void leave(Task task) {
         if (size.get() < capacity) {
             add(task);
+        } else {
+            refused.incrementAndGet();
         }
+    }
+
+    /** Returns how many inputs have found no room since the start. */
+    long refused() {
+        return refused.get();
     }
 
     /** As {@link #put}, but doesn't wake the loop: the caller runs a turn or wakes it. */

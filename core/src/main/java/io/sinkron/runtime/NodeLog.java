@@ -12,6 +12,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -20,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Logs the life of a node in a few lines for operators: the reasons for a delayed start, when it serves, leaders,
  * arriving and leaving nodes, its findings, and why it stops. A thread of its own writes the lines, because a log's
- * destination may block; lines that exceed the buffer are dropped. Thread-safe.
+ * destination may block; lines that exceed the buffer are dropped, and a later line counts them. Thread-safe.
  */
 final class NodeLog {
     private static final Logger LOG = LoggerFactory.getLogger("io.sinkron.node");
@@ -33,6 +34,7 @@ final class NodeLog {
     private final NodeId self;
     private final Supplier<List<Finding>> findings;
     private final FindingLog findingLog = new FindingLog(this::warn, this::info);
+    private final AtomicLong lostLines = new AtomicLong();
     private final long waitingNanos;
     private final Platform platform;
     private final Platform.Pool writer;
@@ -61,9 +63,19 @@ final class NodeLog {
 
     private void write(Runnable line) {
         try {
-            writer.execute(line);
+            writer.execute(() -> {
+                line.run();
+                long lost = lostLines.getAndSet(0);
+                if (lost > 0) {
+                    LOG.warn(
+                            "Node {} has lost {} lines of its log, because the log's destination was too slow",
+                            self,
+                            lost);
+                }
+            });
         } catch (RejectedExecutionException full) {
             // A log that can't keep up loses lines; it never delays the node.
+            lostLines.incrementAndGet();
         }
     }
 

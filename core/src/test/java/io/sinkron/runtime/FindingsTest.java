@@ -62,6 +62,17 @@ class FindingsTest {
     }
 
     @Test
+    void aFullMailboxIsListedUntilItHasRefusedNothingForFifteenMinutes() {
+        findings.inputsRefused(0);
+        assertEquals(List.of(), listed());
+        findings.inputsRefused(3);
+        assertEquals(List.of(FindingCode.OVERLOADED.code()), listed());
+        pass(15);
+        findings.inputsRefused(3);
+        assertEquals(List.of(), listed());
+    }
+
+    @Test
     void aFailedSnapshotEndsWithTheNextOne() {
         findings.published(new NodeEvent.SnapshotFailed(128 << 20, "No space left on device"));
         Finding failed = findings.list(List.of()).get(0);

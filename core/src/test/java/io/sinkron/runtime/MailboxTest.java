@@ -21,6 +21,8 @@ class MailboxTest {
         assertTrue(mailbox.offer(NOTHING));
         assertTrue(mailbox.offer(NOTHING));
         assertFalse(mailbox.offer(NOTHING));
+        mailbox.leave(NOTHING);
+        assertEquals(2, mailbox.refused());
         mailbox.put(NOTHING);
         assertNotNull(mailbox.poll());
         assertNotNull(mailbox.poll());

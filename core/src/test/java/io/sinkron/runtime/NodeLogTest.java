@@ -89,6 +89,22 @@ class NodeLogTest {
     }
 
     @Test
+    void linesThatASlowLogLosesAreCounted() throws Exception {
+        NodeLog log = new NodeLog(N1, new SystemPlatform("test"), List::of, NEVER);
+        // The appender takes its own lock for each line.
+        synchronized (appender) {
+            for (int i = 0; i < 2_000; i++) {
+                log.warn("says");
+            }
+        }
+        int counted = 0;
+        for (int i = 0; i < 1_025; i++) {
+            counted += lines.take().matches("Node n1 has lost 97[567] lines of its log.*") ? 1 : 0;
+        }
+        assertEquals(1, counted);
+    }
+
+    @Test
     void aNodeThatLeavesDoesNotWarnOfItsRemoval() throws Exception {
         List<Finding> removed = List.of(FindingCode.REMOVED.finding("removed"));
         NodeLog log = new NodeLog(N1, new SystemPlatform("test"), () -> removed, NEVER);

@@ -42,6 +42,7 @@ final class RedisQueueStore implements QueueStore {
     private final QueueIndex index;
     private final IdExpiry expiry;
     private final LostWrites lostWrites;
+    private final RedisDrops drops;
     private final Future<?> ticks;
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
@@ -61,6 +62,7 @@ final class RedisQueueStore implements QueueStore {
         this.index = new QueueIndex(routes, options.prefix());
         this.expiry = new IdExpiry(routes, options.prefix(), clock);
         this.lostWrites = new LostWrites(routes, options.prefix(), parts.nanos());
+        this.drops = new RedisDrops(parts.nanos());
         this.ticks = routes.everySecond(() -> {
             expiry.tick();
             lostWrites.tick();
@@ -101,7 +103,7 @@ final class RedisQueueStore implements QueueStore {
                     .whenComplete((replies, error) -> {
                         if (error != null) {
                             fail(StoreErrors.of(error));
-                        } else if (replies.isEmpty()) {
+                        } else if (drops.take(queue, replies).isEmpty()) {
                             place();
                         } else {
                             next();
@@ -120,7 +122,7 @@ final class RedisQueueStore implements QueueStore {
             int version = isDrop(batch.get(batch.size() - 1)) ? index.forgetting(queue) : 0;
             listed.thenCompose(ready -> calls.run(call(batch))).whenComplete((replies, error) -> {
                 if (error == null) {
-                    accept(batch, replies, version);
+                    accept(batch, drops.take(queue, replies), version);
                 } else {
                     fail(StoreErrors.of(error));
                 }
@@ -282,7 +284,8 @@ final class RedisQueueStore implements QueueStore {
     public List<Finding> findings() {
         return isClosed.get()
                 ? List.of()
-                : Stream.concat(routes.queueFindings().stream(), lostWrites.findings().stream())
+                : Stream.of(routes.queueFindings(), lostWrites.findings(), drops.findings())
+                        .flatMap(List::stream)
                         .toList();
     }
 

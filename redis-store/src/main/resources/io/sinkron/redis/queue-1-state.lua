@@ -82,6 +82,7 @@ local firstClean    -- the sequence from which on no delivery has ended without 
 local newest, inNewest -- the number of the newest bucket, and how many messages of it are stored
 local runFirst, runSize, open, openDue, isBare, opened -- see part 2
 local dead, paused, visibility, maxDeliveries, maxLength, retention, deadLetter, graveyard, incoming
+local drops         -- nil, or how many messages this call has dropped for lack of a dead-letter queue, for each cause of DroppedMessages
 local hasChanged    -- whether one of these settings has
 
 -- The field `bytes` of META, while the queue has a bound of bytes: that bound, the bytes of its messages, and how far these are counted. Other queues don't

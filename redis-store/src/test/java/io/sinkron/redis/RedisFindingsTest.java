@@ -15,6 +15,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
+import io.sinkron.queue.QueueSettings;
+import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueStore;
 import java.time.Duration;
@@ -66,6 +68,40 @@ class RedisFindingsTest {
                             .count());
             nanos.set(LostWrites.LISTED.toNanos());
             awaitNo(store::findings, FindingCode.QUEUE_LOST_WRITES);
+        }
+    }
+
+    @Test
+    void messagesThatDieWithoutADeadLetterQueueAreCountedByCause() throws Exception {
+        AtomicLong nanos = new AtomicLong();
+        try (RedisProcess redis = RedisProcess.start();
+                RedisStores stores = RedisStores.connect(
+                        redis.uri(),
+                        RedisOptions.DEFAULT,
+                        RedisStores.Parts.real().withNanos(nanos::get))) {
+            QueueStore store = stores.queueStore();
+            QueueSettings once = QueueSettings.defaults().maxDeliveries(1);
+            run(store, "kept", new QueueOp.Claim(), new QueueOp.Configure(once.deadLetterQueue("dead")));
+            run(store, "lost", new QueueOp.Claim(), new QueueOp.Configure(once));
+            for (String queue : List.of("kept", "lost")) {
+                List<String> receipts = ((QueueAnswer.Received) run(store, queue, enqueue("a", "b", "c"), receive(3))
+                                .get(1))
+                        .deliveries().stream()
+                                .map(QueueAnswer.Delivery::receipt)
+                                .toList();
+                run(
+                        store,
+                        queue,
+                        new QueueOp.Nack(receipts.subList(0, 1), 0, true, "bad"),
+                        new QueueOp.Nack(receipts.subList(1, 3), 0, false, ""));
+            }
+            assertEquals(List.of(), about("kept", store));
+            awaitFinding(
+                    () -> about("lost", store),
+                    FindingCode.MESSAGES_DROPPED,
+                    "dropped 3 messages for lack of a dead-letter queue: 1 rejected by a consumer, 2 failed");
+            nanos.set(LostWrites.LISTED.toNanos());
+            awaitNo(store::findings, FindingCode.MESSAGES_DROPPED);
         }
     }
 

@@ -23,6 +23,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -722,5 +723,10 @@ public final class QueueTable extends ImageElement<QueueTable> {
             messages.add(message);
             last = place;
         }
+    }
+
+    /** See {@link QueueTables#takeDropped}. */
+    Map<DroppedMessages.Cause, Long> takeDropped() {
+        return deliveries.takeDropped();
     }
 }

@@ -23,6 +23,7 @@ import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.lock.LockCommand.LockSink;
 import io.sinkron.machine.lock.LockTable;
 import io.sinkron.machine.queue.AnswerBodies;
+import io.sinkron.machine.queue.DroppedMessages;
 import io.sinkron.machine.queue.QueueReply;
 import io.sinkron.machine.queue.QueueTables;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
@@ -36,6 +37,7 @@ import io.sinkron.spi.QueueAnswer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
@@ -477,13 +479,13 @@ public final class ReplicatedState {
 
     private Answer applyQueue(QueueCommand command, StateSink sink) {
         if (command instanceof QueueCommand.Execute execute) {
-            return new QueueReply.Executed(execute(execute, false));
+            return new QueueReply.Executed(execute(execute, false, sink));
         } else if (command instanceof QueueCommand.Direct direct) {
             if (!isCurrent(direct)) {
                 return OUTDATED;
             }
             List<QueueAnswer> all = new ArrayList<>();
-            direct.parts().forEach(part -> all.addAll(execute(part, true)));
+            direct.parts().forEach(part -> all.addAll(execute(part, true, sink)));
             sink.queuesChanged(direct);
             return new QueueReply.Executed(all);
         } else if (command instanceof QueueCommand.ForgetExpired) {
@@ -506,10 +508,14 @@ public final class ReplicatedState {
         return command.viewEpoch() == view.active().epoch();
     }
 
-    private List<QueueAnswer> execute(QueueCommand.Execute part, boolean isDirect) {
+    private List<QueueAnswer> execute(QueueCommand.Execute part, boolean isDirect, StateSink sink) {
         long fullAt = fullAt();
         queues.fullAt(fullAt);
         List<QueueAnswer> executed = queues.execute(part, isDirect, stampMillis);
+        Map<DroppedMessages.Cause, Long> dropped = queues.takeDropped(part.queue());
+        if (!dropped.isEmpty()) {
+            sink.dropped(part.queue(), dropped, stampMillis);
+        }
         queues.limitIds(budget.idBytes(fullAt == 0));
         return executed;
     }

@@ -6,7 +6,9 @@ import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.View;
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.lock.LockOwner;
+import io.sinkron.machine.queue.DroppedMessages;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
+import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /** Receives the effects that an applied command has at this node. */
@@ -68,4 +70,7 @@ public interface StateSink {
 
     /** Something has happened that operators should find in the log. */
     default void noteworthy(NodeEvent event) {}
+
+    /** A queue without a dead-letter queue has dropped messages, at this cluster time. */
+    default void dropped(String queue, Map<DroppedMessages.Cause, Long> counts, long stampMillis) {}
 }

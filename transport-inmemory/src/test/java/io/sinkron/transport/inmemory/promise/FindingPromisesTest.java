@@ -14,6 +14,7 @@ import io.sinkron.cluster.ClusterService;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.node.NodeOptions;
 import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.QueueSettings;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
@@ -29,6 +30,8 @@ import org.junit.jupiter.api.Test;
 
 /** Findings begin with their causes and end with them, at members and at clients. */
 class FindingPromisesTest {
+    private static final Duration LONG = Duration.ofSeconds(30);
+
     private SimulatedNodes three;
 
     @AfterEach
@@ -192,6 +195,30 @@ class FindingPromisesTest {
         assertTrue(cluster(1).isReady(), "consumers must still reach the node");
         three.run(0, () -> three.node(0).queues().purge("q"));
         awaitExactly(1);
+    }
+
+    @Test
+    void droppedMessagesAreCountedByQueueAndCauseUnlessThereIsADeadLetterQueue() {
+        start();
+        three.run(0, () -> {
+            queue(0).configure(QueueSettings.defaults().maxDeliveries(1).deadLetterQueue("dead"));
+            queue(0).send("kept");
+            queue(0).receive(1, LONG).get(0).reject("bad");
+        });
+        three.pass(Duration.ofSeconds(1));
+        assertEquals(List.of(), cluster(0).findings());
+
+        three.run(0, () -> {
+            queue(0).configure(QueueSettings.defaults().maxDeliveries(1).visibilityTimeout(Duration.ofSeconds(1)));
+            List.of("rejected", "failed", "timed out").forEach(queue(0)::send);
+            queue(0).receive(1, LONG).get(0).reject("bad");
+            queue(0).receive(1, LONG).get(0).retry(Duration.ZERO);
+            assertEquals(1, queue(0).receive(1, LONG).size());
+        });
+        three.pass(Duration.ofSeconds(3));
+        assertEquals(
+                "the queue 'q' has dropped 3 messages for lack of a dead-letter queue: 1 rejected by a consumer, 2 failed as often as the queue allows",
+                awaitMessage(2, FindingCode.MESSAGES_DROPPED));
     }
 
     @Test
