@@ -1661,6 +1661,17 @@ paths:
                         items: {type: string}
                   state: {$ref: '#/components/schemas/StateUse'}
                   members: {$ref: '#/components/schemas/Members'}
+                  clients:
+                    type: array
+                    description: The clients that this node serves, 4,096 at most. Ask each member for its own.
+                    items:
+                      type: object
+                      additionalProperties: false
+                      required: [id, name, address]
+                      properties:
+                        id: {type: string, description: 'Its name, a dot, and a random part that differs at each start.'}
+                        name: {type: string}
+                        address: {type: string, description: Where its connection comes from.}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}

@@ -58,6 +58,7 @@ class CallContractTest {
             "certificates",
             "clientQueues",
             "clientSessions",
+            "clients",
             "close",
             "config",
             "elect",

@@ -18,6 +18,9 @@ import org.junit.jupiter.api.Test;
 
 /** The findings of a real node that come from its runtime and its adapters. */
 class NodeFindingsTest {
+    /** As much as an application may have. */
+    private static final Map<String, String> METADATA = Map.of("zone", "a".repeat(1_020));
+
     private final AtomicReference<List<Finding>> ofTransport = new AtomicReference<>(List.of());
     private final AtomicReference<Runnable> atClose = new AtomicReference<>(() -> {});
 
@@ -26,7 +29,7 @@ class NodeFindingsTest {
                 .node("n1")
                 .volatileLog()
                 .leaseDuration(Duration.ofMinutes(1))
-                .metadata(Map.of("zone", "a"))
+                .metadata(METADATA)
                 .transport(new ForwardingTransport(new LoneTransport()) {
                     @Override
                     public List<Finding> findings() {
@@ -77,7 +80,7 @@ class NodeFindingsTest {
     void aMemberNamesTheReleaseOfTheBuildBesideItsOwnMetadata() throws Exception {
         try (Sinkron node = start()) {
             ClusterMember self = node.cluster().members().get(0);
-            assertEquals(Map.of("zone", "a"), self.metadata());
+            assertEquals(METADATA, self.metadata());
             assertTrue(Files.readString(Path.of("pom.xml")).contains("<version>" + self.release()), self::release);
         }
     }

@@ -49,6 +49,14 @@ public interface ClusterService {
     List<ClusterMember> members();
 
     /**
+     * {@return the clients that this member serves, in the order of their ids; none at a client} {@link
+     * NodeStatus#clients} has their numbers for all members.
+     */
+    default List<ConnectedClient> clients() {
+        return List.of();
+    }
+
+    /**
      * Returns how many more members may fail, whichever they are, before the cluster stops serving. Voters that are
      * down, or catch up on a new disk, have failed already; learners don't count. During a change of the voters the
      * smaller number of the old and the new ones counts. A dead voter is noticed after about one lease.

@@ -20,7 +20,7 @@ public final class Expiries {
 
     /**
      * Returns the ends of a chain and of the authority that has issued it. The other trusted authorities count too,
-     * since peers may use them, unless they have expired or are part of a public bundle. Of an authority that was
+     * since peers may use them, unless they are part of a public bundle, or have expired beside a valid one. Of an authority that was
      * renewed under its name, the later certificate counts.
      *
      * @param chain begins with the owner's certificate; may be empty
@@ -29,10 +29,11 @@ public final class Expiries {
             String use, List<X509Certificate> chain, List<X509Certificate> trusted, Instant now) {
         Map<X500Principal, X509Certificate> authorities = new LinkedHashMap<>();
         chain.stream().skip(1).forEach(issuer -> keepLater(authorities, issuer));
+        boolean hasValid = trusted.stream().anyMatch(authority -> !now.isAfter(end(authority)));
         for (X509Certificate authority : trusted) {
             boolean isIssuer = chain.stream()
                     .anyMatch(issued -> issued.getIssuerX500Principal().equals(authority.getSubjectX500Principal()));
-            boolean mayBeUsed = trusted.size() <= MAX_PRIVATE_AUTHORITIES && !now.isAfter(end(authority));
+            boolean mayBeUsed = trusted.size() <= MAX_PRIVATE_AUTHORITIES && !(hasValid && now.isAfter(end(authority)));
             // A certificate that has signed itself is its own authority.
             if ((isIssuer || mayBeUsed) && chain.indexOf(authority) != 0) {
                 keepLater(authorities, authority);

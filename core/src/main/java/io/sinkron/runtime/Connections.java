@@ -1,7 +1,10 @@
 package io.sinkron.runtime;
 
+import io.sinkron.NodeId;
+import io.sinkron.cluster.ConnectedClient;
 import io.sinkron.common.InvariantViolation;
 import io.sinkron.machine.client.BytesFlow;
+import io.sinkron.machine.client.ClientMessage;
 import io.sinkron.node.Input;
 import io.sinkron.node.Machine;
 import io.sinkron.node.NodeEffect;
@@ -10,12 +13,15 @@ import io.sinkron.spi.Message;
 import io.sinkron.wire.ClientWire;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The connections between clients and members, as numbers for the machine. Each has a queue of its own and at most one
@@ -61,7 +67,11 @@ final class Connections implements Connection.Listener {
 
     @Override
     public void received(Connection connection, Message message, int bytes) {
-        link(connection).add(number -> new Input.Arrived(number, message, bytes), bytes);
+        Link link = link(connection);
+        if (message instanceof ClientMessage.Hello hello) {
+            link.greeter = hello.client();
+        }
+        link.add(number -> new Input.Arrived(number, message, bytes), bytes);
     }
 
     @Override
@@ -92,6 +102,10 @@ final class Connections implements Connection.Listener {
             return;
         }
         if (effect instanceof NodeEffect.Tell tell) {
+            NodeId greeter = link.greeter;
+            if (tell.message() instanceof ClientMessage.Welcome && greeter != null) {
+                link.served = new ConnectedClient(greeter, link.connection.address());
+            }
             link.connection.send(tell.message());
             if (!link.isUnflushed) {
                 link.isUnflushed = true;
@@ -99,10 +113,19 @@ final class Connections implements Connection.Listener {
             }
         } else if (effect instanceof NodeEffect.Disconnect end) {
             byNumber.remove(link.number);
+            link.served = null;
             link.connection.close(end.reason());
         } else {
             throw new InvariantViolation("no rule for " + effect);
         }
+    }
+
+    /** Returns the clients that this member has welcomed, in the order of their ids. Thread-safe. */
+    List<ConnectedClient> clients() {
+        return links.values().stream()
+                .flatMap(link -> Stream.ofNullable(link.served))
+                .sorted(Comparator.comparing(ConnectedClient::id))
+                .toList();
     }
 
     /** Ends a turn. */
@@ -122,6 +145,12 @@ final class Connections implements Connection.Listener {
         final Connection connection;
         long number;
         boolean isUnflushed;
+
+        /** The id in the client's greeting. */
+        volatile @Nullable NodeId greeter;
+
+        /** The client, from its welcome on. */
+        volatile @Nullable ConnectedClient served;
 
         // Guarded by this.
         private final ArrayDeque<Arrival> waiting = new ArrayDeque<>(2);

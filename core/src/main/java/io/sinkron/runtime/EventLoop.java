@@ -5,6 +5,7 @@ import io.sinkron.Finding;
 import io.sinkron.Metrics;
 import io.sinkron.NodeId;
 import io.sinkron.ServiceKind;
+import io.sinkron.cluster.ConnectedClient;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.machine.raft.RaftEffects;
 import io.sinkron.node.Call;
@@ -133,7 +134,13 @@ public final class EventLoop extends Loop<Node> implements Driver {
     }
 
     @Override
+    public List<ConnectedClient> clients() {
+        return connections.clients();
+    }
+
+    @Override
     List<Finding> presentFindings() {
+        findings.inputsRefused(mailbox.refused());
         NodeStatus now = status();
         List<Finding> present = new ArrayList<>(StatusFindings.ofMember(now, SystemClock.nanos()));
         present.addAll(stores.findings(now.settings()));

@@ -4,6 +4,7 @@ import io.sinkron.CertificateExpiry;
 import io.sinkron.Finding;
 import io.sinkron.Metrics;
 import io.sinkron.cluster.ClusterService.PastEvent;
+import io.sinkron.cluster.ConnectedClient;
 import io.sinkron.machine.cache.CacheAnswer.Flushed;
 import io.sinkron.machine.cache.LineTable;
 import java.time.Duration;
@@ -25,6 +26,11 @@ public interface LocalNode extends Port {
 
     /** Returns what is wrong at present, the worst first. */
     List<Finding> findings();
+
+    /** Returns the clients that it serves. */
+    default List<ConnectedClient> clients() {
+        return List.of();
+    }
 
     /** Returns the ends of its adapters' certificates. */
     default List<CertificateExpiry> certificates() {

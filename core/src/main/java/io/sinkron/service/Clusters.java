@@ -10,6 +10,7 @@ import io.sinkron.cluster.ClusterMember;
 import io.sinkron.cluster.ClusterService;
 import io.sinkron.cluster.ClusterService.PastEvent;
 import io.sinkron.cluster.Configuration;
+import io.sinkron.cluster.ConnectedClient;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.MembershipChange;
 import io.sinkron.cluster.NodeEvent;
@@ -272,6 +273,11 @@ public final class Clusters implements ClusterService {
     @Override
     public List<Finding> findings() {
         return node.findings();
+    }
+
+    @Override
+    public List<ConnectedClient> clients() {
+        return node.clients();
     }
 
     @Override

@@ -63,7 +63,13 @@ final class ClusterRoutes {
                     state(out, status.state());
                     contents(out, status.state().contents());
                 })
-                .objects("members", cluster.members(), (out, member) -> member(out, member, status))));
+                .objects("members", cluster.members(), (out, member) -> member(out, member, status))
+                .objects(
+                        "clients",
+                        cluster.clients(),
+                        (out, client) -> out.text("id", client.id().value())
+                                .text("name", client.name())
+                                .text("address", client.address()))));
     }
 
     /** The budget is missing until the first member has reported one. */

@@ -1,9 +1,13 @@
-// The nodes: who leads, who owns what, and what happened in the last 15 minutes.
+// The nodes: what is wrong, who leads, who owns what, and what happened in the last 15 minutes.
 
 import { get, history, segment, post } from './api.js';
 import { h, s, show, bytes, number, count, clock, shortened } from './dom.js';
+import { headline, missing } from './findings.js';
 
 const SPAN_MILLIS = 15 * 60_000;
+/** How long the page waits for a part, so that a dead store doesn't hold up the rest. */
+const PATIENCE_MILLIS = 1_500;
+const MAX_CLIENTS = 200;
 const KINDS = {
   leader: ['▲', 'leads'],
   view: ['◆', 'view changed'],
@@ -20,6 +24,8 @@ const MEMBER_KINDS = {
 };
 let box;
 let frame;
+/** What the last refresh could not read. */
+let unread = [];
 
 /** The kind of mark that an event gets in its node's lane; null for everyday ones. */
 function kind(event) {
@@ -77,7 +83,9 @@ function lanes(status) {
   return svg;
 }
 
-function ring(shares, queues, ids) {
+/** The listing of the queues is null if it could not be read. */
+function ring(shares, listing, ids) {
+  const queues = listing?.queues ?? [];
   const nodes = Object.entries(shares);
   const svg = s('svg', { viewBox: '-150 -118 300 236', class: 'shares', role: 'img', 'aria-label': nodes.map(([node, share]) => `${node} owns ${Math.round(share * 100)} %`).join(', ') });
   let from = -Math.PI / 2;
@@ -96,7 +104,7 @@ function ring(shares, queues, ids) {
     svg.append(s('text', { x: Math.cos(middle) * 97, y: Math.sin(middle) * 100 + 4, 'text-anchor': right }, `${shortened(node, 9)} ${Math.round(share * 100)} %`));
     from = to;
   });
-  svg.append(s('text', { class: 'name', 'text-anchor': 'middle', y: 4 }, count(queues.length, 'queue')));
+  svg.append(s('text', { class: 'name', 'text-anchor': 'middle', y: 4 }, !listing ? 'queues unknown' : listing.next ? `over ${count(queues.length, 'queue')}` : count(queues.length, 'queue')));
   return svg;
 }
 
@@ -119,27 +127,51 @@ function contents(state) {
       part('Largest caches', state.largest_caches.map(({ name, bytes: size }) => [shortened(name, 40) || 'The unnamed cache', size])))];
 }
 
+/** The clients of the members that told them, by name. A client that serves this page knows at least itself. */
+function clients(status, all) {
+  const rows = status.members.flatMap((member, index) => (all[index]?.clients ?? []).map(client => ({ ...client, member: member.id })));
+  if (status.client && !rows.some(client => client.id === status.node)) rows.push({ id: status.node, name: status.node.replace(/\.[0-9a-f]{16}$/, ''), member: '', address: 'serves this page' });
+  const total = Math.max(rows.length, status.members.reduce((sum, member) => sum + member.clients, 0));
+  const shown = rows.sort((a, b) => a.id < b.id ? -1 : 1).slice(0, MAX_CLIENTS);
+  return total > 0 && [
+    h('h2', {}, count(total, 'client')),
+    shown.length > 0 && h('div', { class: 'scroll' }, h('table', {}, h('thead', {}, h('tr', {}, ['Name', 'Member', 'Address'].map(name => h('th', {}, name)))),
+      h('tbody', {}, shown.map(client => h('tr', { 'data-key': client.id }, h('td', { title: client.id }, h('b', {}, client.name)), h('td', {}, client.member), h('td', { class: 'faint' }, client.address)))))),
+    total > shown.length && h('p', { class: 'faint' }, `${number(total - shown.length)} more ${rows.length > shown.length ? 'are not listed' : 'use members that have not told their names'}.`)];
+}
+
 async function refresh() {
-  const status = await get('cluster');
-  const [shares, { queues }, all] = await Promise.all([
-    get('ring').catch(() => ({ shares: {} })), get('queues?limit=1000').catch(() => ({ queues: [] })),
-    Promise.all(status.members.map(member => !member.live ? null : member.id === status.node ? status : !member.http ? null : get(`cluster?at=${segment(member.id)}`).catch(() => null)))]);
+  const [status, report] = await Promise.all([get('cluster'), get('findings?scope=cluster')]);
+  // A critical finding explains why its service can't be read.
+  const showHeadline = () => show(box.querySelector('.headline'), headline(status, report,
+    unread.filter(part => !report.findings.some(finding => finding.severity === 'critical' && finding.services.includes(part.services[0])))));
+  showHeadline();
+  const failed = [];
+  const part = (path, what, services) => get(path).catch(problem => {
+    failed.push(missing(what, problem, services));
+    return null;
+  });
+  const isSilent = member => report.findings.some(finding => finding.code === 'data-missing' && finding.subject === member.id);
+  const [shares, listing, all] = await Promise.all([
+    part('ring', 'shares of the nodes', ['queues', 'caches']),
+    report.ready.queues ? part(`queues?limit=1000&timeout_ms=${PATIENCE_MILLIS}`, 'queues', ['queues']) : null,
+    Promise.all(status.members.map(member => member.id === status.node ? status : !member.live || !member.http || isSilent(member) ? null
+      : get(`cluster?at=${segment(member.id)}`, AbortSignal.timeout(PATIENCE_MILLIS)).catch(() => null)))]);
+  unread = failed;
+  showHeadline();
   const most = Math.max(...all.filter(Boolean).map(node => node.commit_index));
-  const dead = status.members.filter(member => !member.live);
-  show(box.querySelector('.headline'),
-    h('h1', {}, status.leader ? dead.length ? [h('b', {}, dead.map(member => member.id).join(', ')), ` ${dead.length === 1 ? 'is' : 'are'} away`] : `All ${count(status.members.length, 'node')} are well` : h('b', {}, 'There is no leader')),
-    h('p', {}, status.leader ? `${status.leader} leads in term ${status.term}. View ${status.view.epoch}.` : 'A majority of the voters must reach each other. Locks and replicated queues wait until then.',
-      status.leader && (status.tolerable_failures > 0 ? ` Up to ${count(status.tolerable_failures, 'more member')} may fail.` : h('b', {}, ' No further voter may fail.')),
-      status.state.full && h('b', {}, ' The state is full: what adds is refused, what removes goes on.')));
-  show(box.querySelector('.ring-box'), ring(shares.shares, queues, status.members.map(member => member.id)));
+  const isTroubled = member => report.findings.some(finding => finding.nodes.includes(member.id) && finding.severity !== 'warning');
+  show(box.querySelector('.ring-box'), ring(shares?.shares ?? {}, listing, status.members.map(member => member.id)));
+  show(box.querySelector('.client-list'), clients(status, all));
   show(box.querySelector('.lanes-box'), lanes(status));
   show(box.querySelector('.contents'), contents(status.state));
-  show(box.querySelector('tbody'), status.members.map((member, index) => {
+  show(box.querySelector('.members tbody'), status.members.map((member, index) => {
     const node = all[index];
     const state = node?.state ?? (member.live && !member.http ? status.state : null);
     return h('tr', { 'data-key': member.id },
-      h('td', {}, h('span', { class: member.live ? 'dot good' : 'dot bad' }), ' ', h('b', {}, member.id)),
+      h('td', {}, h('span', { class: member.live && !isTroubled(member) ? 'dot good' : 'dot bad' }), ' ', h('b', {}, member.id)),
       h('td', {}, member.live ? member.role : 'away', !member.voter && ' (learner)'),
+      h('td', {}, member.release),
       h('td', { class: 'number clients' }, member.live ? number(member.clients) : ''),
       h('td', { class: 'number' }, node ? number(node.applied_index) : ''),
       h('td', { class: 'number' }, node ? number(Math.max(0, most - node.applied_index)) : ''),
@@ -160,13 +192,15 @@ export default {
   title: 'Cluster',
   open(main, theFrame) {
     frame = theFrame;
+    unread = [];
     box = h('div', { class: 'page' },
       h('section', { class: 'headline' }),
       h('div', { class: 'two' },
         h('section', { class: 'card' }, h('h2', {}, 'Shares of queues and keys'), h('div', { class: 'ring-box' })),
         h('section', { class: 'card' }, h('h2', {}, 'The last 15 minutes'), h('div', { class: 'lanes-box scroll' }),
           h('p', { class: 'legend faint' }, Object.entries(KINDS).map(([name, [mark, text]]) => h('span', {}, h('i', { class: `mark ${name}` }, mark), ` ${text}`))))),
-      h('div', { class: 'scroll' }, h('table', {}, h('thead', {}, h('tr', {}, h('th', {}, 'Node'), h('th', {}, 'Role'), h('th', { class: 'number' }, 'Clients'), h('th', { class: 'number' }, 'Applied'), h('th', { class: 'number' }, 'Behind'), h('th', {}, 'State budget'), h('th', {}, 'Address'), h('th', {}))), h('tbody'))),
+      h('div', { class: 'scroll members' }, h('table', {}, h('thead', {}, h('tr', {}, h('th', {}, 'Node'), h('th', {}, 'Role'), h('th', {}, 'Release'), h('th', { class: 'number' }, 'Clients'), h('th', { class: 'number' }, 'Applied'), h('th', { class: 'number' }, 'Behind'), h('th', {}, 'State budget'), h('th', {}, 'Address'), h('th', {}))), h('tbody'))),
+      h('section', { class: 'client-list' }),
       h('section', { class: 'card contents' }));
     main.append(box);
   },

@@ -2,6 +2,7 @@
 
 import { get, onStream, onUnauthorized, exists, stream, listen } from './api.js';
 import { h, show, count, shortened } from './dom.js';
+import { brief } from './findings.js';
 import waits from './waits.js';
 import cluster from './cluster.js';
 import queues from './queues.js';
@@ -83,14 +84,10 @@ async function refresh() {
   }
   isRefreshing = true;
   const page = current;
-  try {
-    const [status] = await Promise.all([get('cluster'), page.refresh()]);
-    showStatus(status);
-    main.classList.remove('stale');
-  } catch (problem) {
-    main.classList.add('stale');
-    showLost(problem);
-  }
+  // The header doesn't wait for the page, which may wait for a store that is away.
+  const results = await Promise.allSettled([refreshStatus(), page.refresh()]);
+  const problem = results.find(result => result.status === 'rejected')?.reason;
+  if (page === current) showProblem(problem);
   isRefreshing = false;
   timer = setTimeout(refresh, isWanted || page !== current ? 0 : document.hidden ? 15_000 : REFRESH_MILLIS);
   isWanted = false;
@@ -106,19 +103,29 @@ function refreshSoon() {
 
 const statusBox = document.querySelector('.status');
 
-function showStatus(status) {
+async function refreshStatus() {
+  try {
+    showStatus(...await Promise.all([get('cluster'), get('findings')]));
+  } catch (problem) {
+    show(statusBox, h('span', { class: 'dot bad' }), h('strong', {}, problem.status ? 'Status unknown' : 'This node does not answer'));
+    throw problem;
+  }
+}
+
+function showStatus(status, report) {
   const live = status.members.filter(member => member.live).length;
-  const isWhole = live === status.members.length;
   show(statusBox,
-    h('span', { class: isWhole && status.leader ? 'dot good' : 'dot bad' }),
-    status.leader ? h('span', {}, `${live} of ${count(status.members.length, 'node')} live`) : h('strong', {}, 'No leader'),
+    h('span', { class: `dot ${{ well: 'good', warning: 'warn' }[report.status] ?? 'bad'}` }),
+    report.findings.length > 0 && h('a', { href: '#cluster' }, h('strong', {}, brief(report.findings))),
+    status.leader ? h('span', { class: report.findings.length ? 'wide' : '' }, `${live} of ${count(status.members.length, 'node')} live`) : h('span', { class: 'wide' }, 'no leader'),
     status.leader && h('span', { class: 'wide' }, `leader ${shortened(status.leader, 16)}`),
-    status.state?.full && h('strong', {}, 'State is full'),
     h('span', { class: 'wide faint' }, `asked ${shortened(status.node, 16)}${streamState === 'live' ? '' : ', no events'}`));
 }
 
-function showLost(problem) {
-  show(statusBox, h('span', { class: 'dot bad' }), h('strong', {}, problem.status ? problem.message : 'This node does not answer'));
+/** Says above the page why it is missing or old. A text of any length goes here, and never into the header. */
+function showProblem(problem) {
+  main.classList.toggle('stale', Boolean(problem));
+  show(document.getElementById('banner'), problem && h('p', {}, h('b', {}, 'This page is not up to date. '), problem.status ? problem.message : 'This node does not answer.'));
 }
 
 function navigate() {
@@ -130,6 +137,7 @@ function navigate() {
     frame.closeDetails();
     current = page;
     main.replaceChildren();
+    showProblem(null);
     closeCurrent = page.open(main, frame, argument) ?? (() => {});
     document.title = `${page.title} · Sinkron`;
     for (const link of document.querySelectorAll('nav a')) {

@@ -1,6 +1,7 @@
 package io.sinkron.examples.dashboard;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -12,7 +13,9 @@ import io.sinkron.examples.server.ServerNode;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.EmbeddedCluster;
 import io.sinkron.examples.testkit.LocalNodes;
+import io.sinkron.examples.testkit.LocalRedis;
 import io.sinkron.examples.testkit.Specification;
+import io.sinkron.transport.netty.NettyTransport;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -179,6 +182,8 @@ class DashboardTest {
             browser.awaitText("main", "invoices");
             go("queues", "h1", "1 message in 1 queue");
             go("cluster", ".headline", "1 more member may fail");
+            browser.awaitText("h1", "All 3 nodes are live");
+            browser.awaitText(".client-list td", "admin");
             browser.awaitText("td.clients", "1");
             picture("client", WIDE);
             go("cache", "h1", "at admin.");
@@ -188,6 +193,68 @@ class DashboardTest {
                 return browser.texts("td.mesi").equals(List.of("?", "?", "?", "S"));
             });
             noScriptHasFailed();
+            open("waits", WIDE, "h1", "");
+        }
+    }
+
+    @Order(4)
+    @Test
+    void theClusterPageListsClientsByNameAndEachMembersRelease() throws Exception {
+        String address = nodes.library().cluster().members().get(0).address();
+        try (Sinkron billing = client("billing", address);
+                Sinkron shipping = client("shipping", address)) {
+            billing.awaitReady(Duration.ofMinutes(1));
+            shipping.awaitReady(Duration.ofMinutes(1));
+            open(
+                    "cluster",
+                    WIDE,
+                    ".members td",
+                    nodes.library().cluster().members().get(0).release());
+            Browser.await(
+                    "both clients", () -> browser.texts(".client-list td b").equals(List.of("billing", "shipping")));
+            picture("cluster", WIDE);
+        }
+    }
+
+    private static Sinkron client(String name, String address) throws Exception {
+        return Sinkron.client()
+                .node(name)
+                .servers(address)
+                .transport(NettyTransport.create())
+                .start();
+    }
+
+    @Test
+    void withRedisDeadTheClusterPageSaysSoAndNoTabIsHidden(@TempDir Path data) throws Exception {
+        try (LocalRedis redis = LocalRedis.startDurable(data);
+                ServerNode server = redis.startServer(data.resolve("n1"))) {
+            String url = "http://" + server.http() + "/?theme=light#";
+            server.sinkron().queue("orders", Codec.utf8()).send("3 apples");
+            browser.open(url + "cluster", WIDE);
+            browser.awaitText(".shares", "1 queue");
+            browser.awaitText("h1", "The cluster's one node is well");
+
+            redis.stop();
+            browser.awaitText(".finding.critical", "redis-away");
+            browser.awaitText("h1", "Redis");
+            browser.awaitText(".shares", "queues unknown");
+            browser.awaitText(".status", "No queues and caches");
+            assertFalse(browser.texts("main").get(0).contains("well"));
+            picture("redis-away", WIDE);
+            for (int width : new int[] {WIDE, 760, NARROW}) {
+                browser.open(url + "queues", width);
+                browser.awaitText("#banner", "This page is not up to date");
+                JsonNode hidden = browser.evaluate("""
+                        all('nav a').filter(tab => {
+                            const box = tab.getBoundingClientRect();
+                            return [box.left + 1, box.right - 1].some(x => document.elementFromPoint(x, box.top + 9) !== tab);
+                        }).map(tab => tab.textContent)""");
+                assertEquals("[]", hidden.toString(), "hidden tabs at the width " + width);
+                picture("banner-" + width, width);
+            }
+            go("cluster", ".finding", "redis-away");
+            assertReadable();
+            picture("redis-away", NARROW);
             open("waits", WIDE, "h1", "");
         }
     }

@@ -11,6 +11,7 @@ import io.sinkron.examples.server.StartException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.condition.OS;
 import redis.embedded.RedisServer;
 
-/** A real Redis on a free port that keeps nothing on disk. */
+/** A real Redis on a free port. By default it keeps nothing on disk. */
 public final class LocalRedis implements AutoCloseable {
     private final RedisServer server;
     private final int port;
@@ -31,14 +32,24 @@ public final class LocalRedis implements AutoCloseable {
 
     /** Starts the Redis that the tests bring along, or skips the test where it can't run. */
     public static LocalRedis start() throws IOException {
+        return start("appendonly no");
+    }
+
+    /** Starts a Redis that syncs every write into a directory, so that a node has no finding about it. */
+    public static LocalRedis startDurable(Path directory) throws IOException {
+        return start("appendonly yes", "appendfsync always", "dir \"" + directory + "\"");
+    }
+
+    private static LocalRedis start(String... settings) throws IOException {
         Assumptions.assumeFalse(OS.WINDOWS.isCurrentOs(), "the tests' Redis for Windows is older than 6.2");
         int port = LocalNodes.freePorts(1).get(0);
         try {
-            RedisServer server = RedisServer.newRedisServer()
+            var builder = RedisServer.newRedisServer()
                     .port(port)
                     .setting("bind 127.0.0.1")
-                    .setting("save \"\"")
-                    .build();
+                    .setting("save \"\"");
+            List.of(settings).forEach(builder::setting);
+            RedisServer server = builder.build();
             server.start();
             return new LocalRedis(server, port);
         } catch (IOException | RuntimeException e) {

@@ -1,0 +1,51 @@
+// What is wrong: the headline of the Cluster page, and a card for each finding.
+
+import { h, count, shortened } from './dom.js';
+
+/** "a", "a and b", "a, b and c". */
+const listed = words => words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
+const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** A finding for data that this page could not read. */
+export const missing = (what, problem, services) => ({
+  code: 'data-missing', severity: 'error', services, subject: what, nodes: [],
+  message: `the ${what} can't be read: ${problem.message}`, action: 'Check the log of this node.',
+});
+
+/** The worst finding in a few words, for the header. Empty if there is none. */
+export function brief(findings) {
+  if (!findings.length) return '';
+  const stopped = ['locks', 'queues', 'caches'].filter(service => findings.some(each => each.severity === 'critical' && each.services.includes(service)));
+  return stopped.length ? `No ${listed(stopped)}` : count(findings.length, 'finding');
+}
+
+/** Says "well" only of nodes that have said so themselves. */
+function title(status, report, findings) {
+  if (findings.length) {
+    const [worst] = findings;
+    return h('b', { class: worst.severity }, capital(shortened(worst.message.split(/[:;] /)[0], 110)));
+  }
+  const state = report.not_asked.length ? 'live' : 'well';
+  const { length } = status.members;
+  return length === 1 ? `The cluster's one node is ${state}` : `${length === 2 ? 'Both' : `All ${length}`} nodes are ${state}`;
+}
+
+const card = finding => h('li', { class: `card finding ${finding.severity}`, 'data-key': `${finding.code} ${finding.subject}` },
+  h('p', { class: 'faint' }, h('b', { class: finding.severity }, capital(finding.severity)), ' ', h('code', {}, finding.code),
+    ` · ${listed(finding.services)}`, finding.nodes.length > 0 && ` · at ${listed(finding.nodes)}`),
+  h('p', {}, `${capital(finding.message)}.`),
+  h('p', { class: 'faint' }, finding.action));
+
+/** The page's first section. The report is the answer of GET /findings, and the extra findings are the page's own. */
+export function headline(status, report, extra) {
+  const rank = finding => ['critical', 'error', 'warning'].indexOf(finding.severity);
+  const findings = [...report.findings, ...extra].sort((a, b) => rank(a) - rank(b));
+  const unasked = report.not_asked.filter(id => status.members.some(member => member.id === id && member.live));
+  return [
+    h('h1', {}, title(status, report, findings)),
+    h('p', {}, status.leader && `${status.leader} leads in term ${status.term}. View ${status.view.epoch}.`,
+      status.leader && status.tolerable_failures > 0 && ` Up to ${count(status.tolerable_failures, 'more member')} may fail.`,
+      status.leader && status.members.length === 1 && ' The cluster stops if it fails.',
+      unasked.length > 0 && ` The findings of ${listed(unasked)} are not shown: that needs an HTTP API of release 0.3.0 or later.`),
+    findings.length > 0 && h('ul', { class: 'findings' }, findings.map(card))];
+}
