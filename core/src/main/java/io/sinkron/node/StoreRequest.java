@@ -37,8 +37,15 @@ public sealed interface StoreRequest {
     /**
      * Performs operations on main memory; either all are reads, or none is. Answered with
      * {@link io.sinkron.machine.cache.MemoryTable.MemoryCommand.Executed}.
+     *
+     * @param clusterMillis the cluster's time, for an external store; 0 if it isn't known
      */
-    record Memory(List<MemoryOp> operations) implements StoreRequest {}
+    record Memory(List<MemoryOp> operations, long clusterMillis) implements StoreRequest {
+        /** Creates a request without a time. */
+        public Memory(List<MemoryOp> operations) {
+            this(operations, 0);
+        }
+    }
 
     /** Lists a page of main memory's keys. Answered with {@link io.sinkron.machine.cache.CacheAnswer.Listed}. */
     record MemoryKeys(String cursor, int limit) implements StoreRequest {}

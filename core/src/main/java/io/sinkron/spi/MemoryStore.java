@@ -30,6 +30,19 @@ public interface MemoryStore extends Adapter, AutoCloseable {
     CompletionStage<List<MemoryAnswer>> execute(List<MemoryOp> operations);
 
     /**
+     * Does operations as {@link #execute(List)} does, which is the default. A node calls this method. A store that
+     * forgets expired values by its own clock must override it: {@link MemoryValue#expiresAtMillis} is a cluster time,
+     * which may be years away from the store's clock, so only the difference to {@code clusterMillis} has a meaning there.
+     *
+     * @param operations from 1 on, on any keys
+     * @param clusterMillis the cluster's time at this call or shortly before; 0 if the caller has none
+     * @return one answer for each operation, in order
+     */
+    default CompletionStage<List<MemoryAnswer>> execute(List<MemoryOp> operations, long clusterMillis) {
+        return execute(operations);
+    }
+
+    /**
      * Names the keys that there are, tombstones included, a page at a time. The pages from the first cursor to the last name every key that was there all the time; a key may be
      * named twice.
      *

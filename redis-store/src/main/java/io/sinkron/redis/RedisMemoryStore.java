@@ -34,6 +34,9 @@ final class RedisMemoryStore implements MemoryStore {
     /** The cursor of a scan that begins, and of one that has ended. */
     private static final String END = "0";
 
+    /** Redis's clock may run a tenth faster than the cluster's, so a value is kept longer by this part of its life. */
+    private static final int DRIFT_PART = 8;
+
     private static final long MAX_NUMBER = 1L << 53;
 
     /** The connection and the view of a read. */
@@ -69,11 +72,18 @@ final class RedisMemoryStore implements MemoryStore {
 
     @Override
     public CompletionStage<List<MemoryAnswer>> execute(List<MemoryOp> operations) {
+        return execute(operations, 0);
+    }
+
+    /** Without a cluster's time, the expiries are times of this machine's wall clock. */
+    @Override
+    public CompletionStage<List<MemoryAnswer>> execute(List<MemoryOp> operations, long clusterMillis) {
         StoreException refusal = refusal();
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
-        List<RedisChannel.Call> calls = operations.stream().map(this::call).toList();
+        List<RedisChannel.Call> calls =
+                operations.stream().map(op -> call(op, clusterMillis)).toList();
         RedisChannel channel = routes.memory(shared);
         Object connection = channel.connection();
         List<CompletableFuture<List<Object>>> replies = channel.runAll(calls).stream()
@@ -225,7 +235,7 @@ final class RedisMemoryStore implements MemoryStore {
         }
     }
 
-    private RedisChannel.Call call(MemoryOp op) {
+    private RedisChannel.Call call(MemoryOp op, long clusterMillis) {
         if (op instanceof MemoryOp.Sweep sweep) {
             return sweep(sweep);
         }
@@ -241,7 +251,7 @@ final class RedisMemoryStore implements MemoryStore {
             MemoryValue value = put.value();
             checkNumber("version", value.version());
             arguments.add(ascii(value.version()));
-            arguments.add(ascii(value.expiresAtMillis()));
+            arguments.add(ascii(lifeMillis(value, clusterMillis)));
             arguments.add(
                     ascii(value.deleted() ? "deleted" : CacheKeys.isGenerationKey(op.key()) ? "descriptor" : "stored"));
             arguments.add(encode(value));
@@ -257,6 +267,17 @@ final class RedisMemoryStore implements MemoryStore {
                 .put(op.key().array())
                 .array();
         return new RedisChannel.Call(Script.MEMORY, List.of(key, shared), arguments);
+    }
+
+    /** Returns how long Redis must keep a value, from 1; 0 if it doesn't expire. */
+    private static long lifeMillis(MemoryValue value, long clusterMillis) {
+        if (value.expiresAtMillis() == 0) {
+            return 0;
+        } else if (clusterMillis == 0) {
+            return Math.max(1, value.expiresAtMillis() - System.currentTimeMillis());
+        }
+        long life = Math.max(1, value.expiresAtMillis() - clusterMillis);
+        return life + life / DRIFT_PART;
     }
 
     private static CompletionStage<List<MemoryAnswer>> readAll(List<CompletableFuture<List<Object>>> replies) {

@@ -33,11 +33,11 @@ local function varint(value, at)
   return number, at
 end
 
--- Returns whether an encoded value is a tombstone, whether it has the flag of a loaded value, and its expiry.
+-- Returns whether an encoded value is a tombstone, and whether it has the flag of a loaded value.
 local function headOf(value)
   local _, flagAt = varint(value, 1)
   local length, bytesAt = varint(value, flagAt + 1)
-  return string.byte(value, flagAt) == 1, length > 0 and string.byte(value, bytesAt) % 2 == 1, (varint(value, bytesAt + length))
+  return string.byte(value, flagAt) == 1, length > 0 and string.byte(value, bytesAt) % 2 == 1
 end
 
 local function orderOf(kind, cache)
@@ -56,10 +56,10 @@ local function count(tag, cache, sign)
   end
 end
 
--- Enters a value that isn't a tombstone. Redis forgets it keepMillis after its expiry.
-local function enter(key, version, value, keepMillis)
+-- Enters a value that isn't a tombstone. endMillis is when Redis forgets it, by Redis's clock; false for never.
+local function enter(key, version, value, endMillis)
   local cache, isDescriptor = cacheOf(key)
-  local isDeleted, isLoaded, expiry = headOf(value)
+  local isDeleted, isLoaded = headOf(value)
   if isDeleted then
     return
   elseif isDescriptor then
@@ -73,8 +73,8 @@ local function enter(key, version, value, keepMillis)
   if cache ~= '' then
     redis.call('ZADD', orderOf(kind, cache), redis.call('HINCRBY', KEYS[2], 'order', 1), key)
   end
-  if expiry > 0 then
-    redis.call('ZADD', ENDS, text(expiry + keepMillis), tag .. key)
+  if endMillis then
+    redis.call('ZADD', ENDS, text(endMillis), tag .. key)
   end
 end
 

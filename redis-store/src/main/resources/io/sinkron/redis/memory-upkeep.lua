@@ -21,7 +21,8 @@ local function scan(cursor)
     if redis.call('HEXISTS', name, 'index') == 0 then
       local stored = redis.call('HMGET', name, 'version', 'value')
       if stored[2] then
-        enter(string.sub(name, #PREFIX + 1), stored[1], stored[2], tonumber(ARGV[2]))
+        local left = redis.call('PTTL', name)
+        enter(string.sub(name, #PREFIX + 1), stored[1], stored[2], left >= 0 and nowMillis + left)
       end
     end
   end

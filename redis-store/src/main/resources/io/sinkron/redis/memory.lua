@@ -1,5 +1,5 @@
 -- One operation on one key of main memory. KEYS[1] is a hash of its version and value, KEYS[2] one for all keys. ARGV is the caller's epoch, for how many
--- milliseconds a dead key is remembered, for a fence the version that absent keys have at least, and for a write: version, expiry ('0' for none), 'deleted',
+-- milliseconds a dead key is remembered, for a fence the version that absent keys have at least, and for a write: version, life in milliseconds ('0' for no end), 'deleted',
 -- 'stored' or, for the descriptor of a cache, 'descriptor', the value, and for a tombstone the letters d (dead), m (marked), e (evicted) that apply to it.
 -- A third value of the reply says that this is the first read: Redis is new, or has lost everything.
 
@@ -67,7 +67,7 @@ if all[5] then
     redis.call('HINCRBY', SIZES, 'v' .. cacheOf(key), 1)
   end
   if ARGV[5] ~= 'deleted' then
-    enter(key, ARGV[3], ARGV[6], keepMillis)
+    enter(key, ARGV[3], ARGV[6], ARGV[4] ~= '0' and nowMillis + tonumber(ARGV[4]) + keepMillis)
   elseif string.find(ARGV[7], 'm') then
     redis.call('HSET', KEYS[1], 'index', 'm')
   elseif stored[2] then
@@ -83,8 +83,7 @@ if ARGV[5] ~= 'deleted' and ARGV[4] == '0' then
   return { 's', ARGV[3] }
 end
 
-local life = math.max(0, tonumber(ARGV[4]) - nowMillis)
-redis.call('PEXPIRE', KEYS[1], string.format('%.0f', life + keepMillis))
+redis.call('PEXPIRE', KEYS[1], string.format('%.0f', tonumber(ARGV[4]) + keepMillis))
 if isOver then
   redis.call('HSET', KEYS[2], 'floor', floor, 'newest', ARGV[3], 'since', string.format('%.0f', nowMillis))
 elseif higher(ARGV[3], newest) ~= newest then

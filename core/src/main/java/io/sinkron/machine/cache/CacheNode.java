@@ -340,9 +340,11 @@ public final class CacheNode {
         end();
     }
 
-    /** Sets the cluster's time, as exactly as this node knows it; it never goes back here. */
+    /** Sets the cluster's time, as exactly as this node knows it; it never goes back while this node serves. */
     public void clusterTime(long millis, long now) {
-        lines.clusterOffsetNanos(context.clusterTime(millis, now));
+        context.followTime(millis, now);
+        lines.floorMillis(context.floorMillis);
+        lines.clusterOffsetNanos(context.clusterOffsetNanos);
     }
 
     /** Sets the feature level and the stamp of the last applied entry, from which {@link Versions} count. */

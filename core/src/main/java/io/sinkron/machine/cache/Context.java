@@ -50,6 +50,9 @@ final class Context {
     /** Cluster time minus the monotonic clock, in nanoseconds. */
     long clusterOffsetNanos;
 
+    /** The cluster's time stands still at this value after it was corrected downwards. */
+    long floorMillis;
+
     private boolean isClockSet;
 
     Context(CacheOptions options, NodeId self, RandomGenerator random) {
@@ -69,7 +72,7 @@ final class Context {
     }
 
     long clusterMillis() {
-        return (now + clusterOffsetNanos) / 1_000_000;
+        return Math.max(floorMillis, (now + clusterOffsetNanos) / 1_000_000);
     }
 
     /** Sets the cluster's time, unless it would go back. Returns {@link #clusterOffsetNanos}. */
@@ -80,6 +83,18 @@ final class Context {
             clusterOffsetNanos = offset;
         }
         return clusterOffsetNanos;
+    }
+
+    /**
+     * Follows a member's estimate of the cluster's time in both directions. While this node serves, the time stands
+     * still instead of going back, so that no expired entry returns.
+     */
+    void followTime(long millis, long at) {
+        long latest = (millis + 1) * 1_000_000 - at;
+        if (clusterTime(millis, at) > latest) {
+            floorMillis = isServing ? Math.max(floorMillis, (at + clusterOffsetNanos) / 1_000_000) : 0;
+            clusterOffsetNanos = latest;
+        }
     }
 
     /** Returns a random number from 0 to below the bound. */

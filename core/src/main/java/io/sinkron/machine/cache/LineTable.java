@@ -36,6 +36,7 @@ public final class LineTable {
     private final StaleValues shelf;
     private final LongAdder staleReads = new LongAdder();
     private volatile long clusterOffsetNanos;
+    private volatile long floorMillis;
     private volatile boolean isSearchWanted;
     private volatile boolean isResting;
 
@@ -272,7 +273,13 @@ public final class LineTable {
     }
 
     private boolean isExpired(long expiresAtMillis, long now) {
-        return expiresAtMillis != 0 && (now + clusterOffsetNanos) / NANOS_PER_MILLI >= expiresAtMillis;
+        return expiresAtMillis != 0 && clusterMillis(now) >= expiresAtMillis;
+    }
+
+    void floorMillis(long millis) {
+        if (millis != floorMillis) {
+            floorMillis = millis;
+        }
     }
 
     void clusterOffsetNanos(long offset) {
@@ -286,7 +293,8 @@ public final class LineTable {
      * it. Meaningless before the first lease.
      */
     public long clusterMillis(long now) {
-        return (now + clusterOffsetNanos) / NANOS_PER_MILLI;
+        // The offset is read first and written last, so a lowered one is never seen without its floor.
+        return Math.max((now + clusterOffsetNanos) / NANOS_PER_MILLI, floorMillis);
     }
 
     /**

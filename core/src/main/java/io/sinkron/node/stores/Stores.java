@@ -155,7 +155,11 @@ public final class Stores {
             asker.answered(
                     new StoreAnswer.Failed(false, "this node was started without the cluster's external store"), now);
         } else if (isExternal(request.place())) {
-            askOutside(request, asker);
+            askOutside(
+                    request instanceof StoreRequest.Memory of
+                            ? new StoreRequest.Memory(of.operations(), clock.estimate(now))
+                            : request,
+                    asker);
         } else {
             askLog(request, asker, now);
         }

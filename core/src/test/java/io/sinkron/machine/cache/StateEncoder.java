@@ -40,6 +40,8 @@ final class StateEncoder {
             "Open.found",
             "Context.now",
             "Context.clusterOffsetNanos",
+            "Context.floorMillis",
+            "LineTable.floorMillis",
             "LineTable.touches",
             "LineTable.lease",
             "LineTable.shelf",

@@ -16,6 +16,7 @@ import io.sinkron.transport.inmemory.sim.world.SimulatedProcess;
 import io.sinkron.transport.inmemory.sim.world.StoreQuality;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -33,11 +34,20 @@ final class Applications implements ApplicationWorkload {
             NodeQuality.PERFECT,
             StoreQuality.PERFECT,
             Map.of(
-                    FaultKind.CRASH, 12 * SECOND,
-                    FaultKind.PARTITION, 6 * SECOND,
-                    FaultKind.CLOG, 6 * SECOND,
-                    FaultKind.PAUSE, 15 * SECOND,
-                    FaultKind.OUTAGE, 60 * SECOND),
+                    FaultKind.CRASH,
+                    12 * SECOND,
+                    FaultKind.PARTITION,
+                    6 * SECOND,
+                    FaultKind.CLOG,
+                    6 * SECOND,
+                    FaultKind.PAUSE,
+                    15 * SECOND,
+                    FaultKind.LATE,
+                    10 * SECOND,
+                    FaultKind.STEP_PAUSE,
+                    10 * SECOND,
+                    FaultKind.OUTAGE,
+                    60 * SECOND),
             false);
 
     private final Set<Habit> habits;
@@ -68,7 +78,24 @@ final class Applications implements ApplicationWorkload {
         }
         return habits.contains(Habit.ALL_FAULTS)
                 ? builder
-                : builder.faults(habits.contains(Habit.COMMON_FAULTS) ? COMMON_FAULTS : forClients(habits));
+                : builder.faults(
+                        habits.contains(Habit.COMMON_FAULTS)
+                                ? withSurroundings(COMMON_FAULTS, habits)
+                                : withSurroundings(forClients(habits), habits));
+    }
+
+    /** Adds the drift and the proxies, which must disturb nothing. */
+    private static Faults withSurroundings(Faults faults, Set<Habit> habits) {
+        Map<FaultKind, Long> means = new HashMap<>(faults.meanNanos());
+        means.put(FaultKind.PROXY, habits.contains(Habit.RELOADING_PROXIES) ? SECOND : 0);
+        int ppm = habits.contains(Habit.DRIFTING_CLOCKS) ? NodeQuality.MOST_RATE_PPM : 0;
+        return new Faults(
+                faults.links(),
+                faults.disks(),
+                faults.nodes().withMaxRatePpm(ppm),
+                faults.store(),
+                means,
+                faults.oneNodeAtATime());
     }
 
     /** Returns the faults that only make clients move. */

@@ -66,7 +66,11 @@ enum Habit {
     SLOW_LINKS(0.4),
     /** The members of clients crash, one at a time. It takes the place of all else that ends a member. */
     DYING_MEMBERS(0.2),
-    /** Nodes crash, pause and are cut off. */
+    /** The proxies of members reload, while all processes are well. The connections of clients break, too. */
+    RELOADING_PROXIES(0.25),
+    /** The monotonic clocks drift apart as far as the failure model allows. */
+    DRIFTING_CLOCKS(0.3),
+    /** Nodes crash, pause and are cut off, and one kind of message is late. */
     COMMON_FAULTS(0.25),
     /** The simulator draws from all of its faults. It takes the place of {@link #COMMON_FAULTS}. */
     ALL_FAULTS(0.2);
@@ -87,6 +91,9 @@ enum Habit {
             habits.add(CLIENTS);
         } else if (clients.equals("never") || !habits.contains(CLIENTS)) {
             habits.removeAll(Set.of(CLIENTS, BROKEN_CONNECTIONS, DYING_MEMBERS));
+        }
+        if (habits.containsAll(Set.of(CLIENTS, RELOADING_PROXIES))) {
+            habits.add(BROKEN_CONNECTIONS);
         }
         if (habits.contains(DYING_MEMBERS)) {
             habits.removeAll(Set.of(CRASHING, CLOSING_NODES, LEAVING, UPGRADING, COMMON_FAULTS, ALL_FAULTS));

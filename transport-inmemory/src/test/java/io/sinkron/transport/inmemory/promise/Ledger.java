@@ -35,6 +35,9 @@ final class Ledger {
         /** The acknowledged message before it in its group; null if there is none. */
         Sent predecessor;
 
+        long sentNanos;
+        Duration delay = Duration.ZERO;
+
         String id;
         boolean isAcknowledged;
         boolean isRefused;
@@ -135,6 +138,10 @@ final class Ledger {
         if (!message.isPlain() || !run.isOrderly()) {
             return message;
         }
+        run.check(
+                Promise.DURATIONS,
+                run.hasLasted(message.sentNanos, message.delay),
+                () -> message + " comes before its delay of " + message.delay);
         run.check(
                 Promise.UNBEGUN_IS_FREE,
                 delivery.attempt() <= message.deliveries && delivery.failures() <= message.failures,

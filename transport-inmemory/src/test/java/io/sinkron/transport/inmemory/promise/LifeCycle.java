@@ -42,6 +42,20 @@ final class LifeCycle implements Activity {
         if (run.has(Habit.CLOSING_NODES)) {
             caller.repeat("closer", 8_000, () -> close(caller.tolerant()));
         }
+        if (run.has(Habit.RELOADING_PROXIES)
+                && run.isOrderly()
+                && !run.has(Habit.CLOSING_NODES)
+                && !run.has(Habit.ODD_ARGUMENTS)) {
+            ClusterService cluster = caller.node().cluster();
+            long term = cluster.status().term();
+            caller.repeat(
+                    "term-watcher",
+                    1_000,
+                    () -> run.check(
+                            Promise.LEADER_STAYS,
+                            cluster.status().term() == term,
+                            () -> "a proxy has deposed the leader of the term " + term));
+        }
         if (run.has(Habit.LEAVING)) {
             caller.repeat("operator", 6_000, () -> leave(caller));
         }

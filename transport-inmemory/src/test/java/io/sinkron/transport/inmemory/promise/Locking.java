@@ -227,7 +227,7 @@ final class Locking implements Activity {
                 if (run.isOrderly()) {
                     run.check(
                             Promise.HOLD_AT_LEAST,
-                            run.hasPassed(lastJobAskedNanos, JOB_INTERVAL.minusMillis(50)),
+                            run.hasLasted(lastJobAskedNanos, JOB_INTERVAL),
                             () -> "the job runs again " + Duration.ofNanos(run.now() - lastJobAskedNanos) + " later");
                 }
                 lastJobAskedNanos = asked;

@@ -119,7 +119,11 @@ final class Messaging implements Activity {
             return switch (kind) {
                 case 0 -> message.group(group);
                 case 1 -> message.timeToLive(caller.about(500).plusMillis(1));
-                case 2 -> message.delay(Duration.ofMillis(caller.random().nextInt(1_000)));
+                case 2 -> {
+                    sent.sentNanos = run.now();
+                    sent.delay = Duration.ofMillis(caller.random().nextInt(1_000));
+                    yield message.delay(sent.delay);
+                }
                 case 3 -> message.priority(9).header("trace", sent.name);
                 default -> message;
             };

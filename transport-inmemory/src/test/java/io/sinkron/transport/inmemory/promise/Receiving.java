@@ -50,7 +50,7 @@ final class Receiving implements Messaging.Takers {
         if (earlier != null && run.isOrderly() && message.isPlain()) {
             run.check(
                     Promise.DELIVERIES_APART,
-                    run.hasPassed(earlier, Messaging.VISIBILITY.minusMillis(50)),
+                    run.hasLasted(earlier, Messaging.VISIBILITY),
                     () -> message + " is delivered again within its visibility timeout");
         }
         if (removedAt.getOrDefault(message, Long.MAX_VALUE) < asked) {

@@ -46,7 +46,10 @@ final class Run {
 
     /** Returns whether all nodes serve during the whole run. */
     boolean isCalm() {
-        return isOrderly() && !has(Habit.CLOSING_NODES) && !has(Habit.BROKEN_CONNECTIONS);
+        return isOrderly()
+                && !has(Habit.CLOSING_NODES)
+                && !has(Habit.BROKEN_CONNECTIONS)
+                && !has(Habit.RELOADING_PROXIES);
     }
 
     /** Returns the true time in nanoseconds. */
@@ -57,6 +60,12 @@ final class Run {
     /** Returns whether this much time has passed since a reading of {@link #now}. */
     boolean hasPassed(long sinceNanos, Duration time) {
         return now() - sinceNanos > time.toNanos();
+    }
+
+    /** As {@link #hasPassed}, for a duration of the cluster's time: a fast leader and a hand-over may shorten it a little. */
+    boolean hasLasted(long sinceNanos, Duration time) {
+        Duration gain = has(Habit.DRIFTING_CLOCKS) ? time.dividedBy(20) : Duration.ZERO;
+        return hasPassed(sinceNanos, time.minus(gain).minusMillis(50));
     }
 
     /** Runs a check later, outside of all processes. */

@@ -88,6 +88,7 @@ final class SimulationRun {
         SimulatedNetwork network = new SimulatedNetwork(
                 scheduler, seed.split("network"), recorder, new MessageWire(), plan.throughCodec());
         SimulatedStore store = new SimulatedStore(scheduler, seed.split("store"), recorder);
+        store.clockOff(swarm.storeClockOffMillis());
         ReturnedLeases returned = new ReturnedLeases();
         this.world = new World(
                 scheduler,

@@ -21,6 +21,12 @@ public record NodeQuality(
     /** A quick machine with an exact clock. */
     public static final NodeQuality PERFECT = new NodeQuality(0, 20_000, 100_000, 0, 0);
 
+    /** The same with another limit for the rate of its clock. */
+    public NodeQuality withMaxRatePpm(int ppm) {
+        return new NodeQuality(
+                ppm, maxTurnDelayNanos, maxTimerDelayNanos, crashInTurnProbability, functionTroubleProbability);
+    }
+
     /** The same with slower or quicker turns. */
     public NodeQuality withMaxTurnDelayNanos(long nanos) {
         return new NodeQuality(

@@ -90,12 +90,18 @@ public final class SimulatedStore {
             return "server " + server;
         }
 
-        /** Does operations on the main memory of the cache. */
-        public void memory(List<MemoryOp> operations, Consumer<List<MemoryAnswer>> answered, Failed failed) {
+        /** Does operations on the main memory of the cache. Values end after the life that the caller's time leaves them. */
+        public void memory(
+                List<MemoryOp> operations, long clusterMillis, Consumer<List<MemoryAnswer>> answered, Failed failed) {
+            if (clusterMillis > 0) {
+                long offset = clusterMillis - nowMillis();
+                memoryOffsetMillis = hasMemoryOffset ? Math.min(memoryOffsetMillis, offset) : offset;
+                hasMemoryOffset = true;
+            }
             call(
                     () -> {
                         List<MemoryAnswer> answers = new ArrayList<>();
-                        memory.passed(nowMillis());
+                        memory.passed(nowMillis() + memoryOffsetMillis);
                         operations.forEach(operation -> answers.add(memory.apply(operation)));
                         return answers;
                     },
@@ -107,7 +113,7 @@ public final class SimulatedStore {
         public void upkeep(MemoryUpkeep step, Consumer<MemoryUsage> answered, Failed failed) {
             call(
                     () -> {
-                        memory.passed(nowMillis());
+                        memory.passed(nowMillis() + memoryOffsetMillis);
                         if (step.horizon() > 0) {
                             memory.apply(new MemoryTable.ForgetDead(step.epoch(), step.horizon()));
                         }
@@ -234,6 +240,11 @@ public final class SimulatedStore {
     private MemoryTable memory = new MemoryTable();
     private StoreQuality quality = StoreQuality.PERFECT;
     private boolean away;
+
+    /** The reference table compares expiries with a cluster time. This one advances with the store's own clock. */
+    private long memoryOffsetMillis;
+
+    private boolean hasMemoryOffset;
     private long epochMillis = 1_600_000_000_000L;
 
     /** Which server takes writes: 0 at first, then 1, and so on. */
@@ -259,6 +270,7 @@ public final class SimulatedStore {
     /** Sets its clock so far from the right wall clock. Without this call it is years behind. */
     public void clockOff(long millis) {
         epochMillis = SimulatedNode.WALL_EPOCH_MILLIS + millis;
+        hasMemoryOffset = false;
     }
 
     /** Refuses everything that comes, or no more. */

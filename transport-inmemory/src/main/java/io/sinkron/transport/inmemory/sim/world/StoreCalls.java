@@ -42,6 +42,7 @@ final class StoreCalls {
         } else if (call.request() instanceof StoreRequest.Memory of) {
             connection.memory(
                     of.operations(),
+                    of.clusterMillis(),
                     answers -> reply.accept(new StoreAnswer.FromServer(connection.server(), answers)),
                     failed);
         } else {
