@@ -92,7 +92,7 @@ record AnnotatedMethod<A extends Annotation>(
         return parsed(name, attribute, parser, "true or false", otherwise);
     }
 
-    private <R> R parsed(String name, String attribute, Function<String, R> parser, String form, R otherwise) {
+    <R> R parsed(String name, String attribute, Function<String, R> parser, String form, R otherwise) {
         String text = text(attribute);
         try {
             return text.isEmpty() ? otherwise : parser.apply(text);

@@ -10,10 +10,13 @@ import io.sinkron.queue.QueueConsumer;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.convert.DurationStyle;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.task.VirtualThreadTaskExecutor;
@@ -26,6 +29,8 @@ import org.springframework.util.ReflectionUtils;
 final class ListenerMethod {
     /** How many causes of a failure are compared with {@link QueueListener#noRetryFor}. */
     private static final int MAX_CAUSES = 16;
+
+    private static final Pattern RATE = Pattern.compile("(\\d+) ?/ ?(\\d*)(ms|s|m|h|d)");
 
     /** The observation of the message whose handler has just failed on this thread. */
     private static final ThreadLocal<@Nullable Observation> FAILED = new ThreadLocal<>();
@@ -68,7 +73,12 @@ final class ListenerMethod {
 
     private static ConsumerOptions options(AnnotatedMethod<QueueListener> source) {
         QueueListener set = source.annotation();
-        ConsumerOptions usual = ConsumerOptions.defaults();
+        ConsumerOptions usual = source.parsed(
+                "rate",
+                set.rate(),
+                ListenerMethod::paced,
+                "messages and their period, such as 20/s or 500/10m",
+                ConsumerOptions.defaults());
         return usual.concurrency(source.number("concurrency", set.concurrency(), usual.concurrency()))
                 .prefetch(source.number("prefetch", set.prefetch(), usual.prefetch()))
                 .retryDelay(
@@ -76,6 +86,13 @@ final class ListenerMethod {
                         source.duration("maxRetryDelay", set.maxRetryDelay(), usual.longestRetryDelay()))
                 .handlerTimeout(source.duration("handlerTimeout", set.handlerTimeout(), usual.handlerTimeout()))
                 .closeTimeout(source.duration("closeTimeout", set.closeTimeout(), usual.closeTimeout()));
+    }
+
+    private static ConsumerOptions paced(String rate) {
+        Matcher parts = RATE.matcher(rate);
+        Assert.isTrue(parts.matches(), rate);
+        String period = (parts.group(2).isEmpty() ? "1" : parts.group(2)) + parts.group(3);
+        return ConsumerOptions.defaults().rate(Integer.parseInt(parts.group(1)), DurationStyle.SIMPLE.parse(period));
     }
 
     /** The condition is Spring Boot's, whose class for it differs between its lines. */
@@ -157,6 +174,10 @@ final class ListenerMethod {
             try {
                 invocable.invoke(bean, arguments);
             } catch (InvocationTargetException thrown) {
+                if (thrown.getTargetException() instanceof PostponeException later) {
+                    delivery.postpone(later.delay());
+                    return;
+                }
                 if (isFinal(thrown.getTargetException())) {
                     delivery.reject(thrown.getTargetException().toString());
                 }

@@ -31,6 +31,7 @@ final class QueueConfigurer {
         Property.set(
                 at + ".dead-letter-queue", set.deadLetterQueue(), queue -> settings = settings.deadLetterQueue(queue));
         Property.set(at + ".max-length", set.maxLength(), count -> settings = settings.maxLength(count));
+        Property.set(at + ".max-bytes", set.maxBytes(), size -> settings = settings.maxBytes(size.toBytes()));
         Property.set(at + ".retention", set.retention(), time -> settings = settings.retention(time));
         Property.set(
                 at + ".deduplication-window",

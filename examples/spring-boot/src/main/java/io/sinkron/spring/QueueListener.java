@@ -24,6 +24,7 @@ import org.springframework.messaging.handler.annotation.Headers;
  * {@code byte[]} and {@link Bytes} as they are, and other types by {@link Codecs#json(Type)}. Further parameters have
  * Spring's {@link Header} or {@link Headers}, as in {@code ship(Order order, @Header("tenant") long tenant)}. The
  * message is acknowledged when the method returns, after its transaction. If it throws, the message comes again.
+ * A {@link PostponeException} puts it off without a failure.
  *
  * <p>A message that doesn't decode to the value, or lacks a required header, goes at once to the dead-letter queue
  * that the properties name. Without one it counts as a failure, because another version of the application may
@@ -59,6 +60,14 @@ public @interface QueueListener {
 
     /** {@return the most messages that wait in this instance for a handler} */
     String prefetch() default "";
+
+    /**
+     * Limits how fast the method is called, over all instances that name a rate for the queue.
+     *
+     * @return messages and their period, such as {@code 20/s} or {@code 500/10m}
+     * @see ConsumerOptions#rate(int, java.time.Duration)
+     */
+    String rate() default "";
 
     /** {@return the pause after a message's first failure, such as {@code 1s}; it doubles with each further one} */
     String retryDelay() default "";

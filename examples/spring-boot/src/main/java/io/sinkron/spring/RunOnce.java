@@ -21,7 +21,8 @@ import org.springframework.scheduling.annotation.Scheduled;
  * <p>The ticks of {@code cron} are its times. With {@code fixedRate} or {@code fixedDelay}, each interval of that length
  * since 1970 is a tick. A call counts for the latest tick that is due, also if its timer is late or the application
  * makes it. It does nothing if that tick or a later one has begun, or while the job of an earlier one runs. A tick
- * whose job fails is not repeated, but Spring's {@code @Retryable} makes its attempts within the tick.
+ * whose job fails is not repeated, but Spring's {@code @Retryable} makes its attempts within the tick. For a job
+ * that must finish, set {@link #untilDone}.
  *
  * <p>A call waits up to a minute for a cluster that is away. It skips a tick that is more than five minutes ahead of the
  * members' wall clocks. Each run and each skip is logged under this annotation's name, and counted by the observation
@@ -41,4 +42,20 @@ public @interface RunOnce {
      * @return a name, a placeholder or a <code>#{…}</code> expression; by default the names of the class and the method, which a refactoring changes
      */
     String value() default "";
+
+    /**
+     * Repeats a tick whose job throws, or whose instance dies, at this instance or another one. The job must be
+     * repeatable. The calls of the other instances wait meanwhile, until the tick is done or the next one is due, so give
+     * the scheduler a thread for each such job ({@code spring.task.scheduling.pool.size}).
+     *
+     * @return whether a tick counts only when its job has returned, or has had all its attempts
+     * @see LockOperations#runUntilDone
+     */
+    boolean untilDone() default false;
+
+    /** {@return how often all instances together begin one tick with {@link #untilDone}: 1 to 100, by default 3} */
+    String maxAttempts() default "";
+
+    /** {@return the pause after an attempt that threw, with {@link #untilDone}; by default {@code 10s}} */
+    String retryDelay() default "";
 }

@@ -6,12 +6,14 @@ import io.sinkron.Sinkron;
 import io.sinkron.SinkronException;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
+import io.sinkron.lock.LockService;
 import io.sinkron.lock.LockTimeoutException;
 import io.sinkron.lock.NotHolderException;
 import io.sinkron.lock.SessionExpiredException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
+import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
@@ -77,7 +79,7 @@ final class RunOnceInterceptor implements MethodInterceptor {
     @Override
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
         ScheduledJob job = jobs.apply(call);
-        Run run = new Run(call, job.name(), job.tick(System.currentTimeMillis()));
+        Run run = new Run(call, job, job.tick(System.currentTimeMillis()));
         Observation observation = observations.job(job.name());
         observation.observeChecked(() -> {
             try {
@@ -89,36 +91,60 @@ final class RunOnceInterceptor implements MethodInterceptor {
         return null;
     }
 
+    /** Leaves a tick unused after an attempt that has failed. */
+    private static final class Unfinished extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        Unfinished() {
+            super(null, null, false, false);
+        }
+    }
+
     /** One call of a job. */
     private final class Run {
         private final MethodInvocation call;
+        private final ScheduledJob schedule;
         private final String job;
         private final Instant tick;
         private Outcome outcome = Outcome.UNAVAILABLE;
-        private boolean hasBegun;
-        private @Nullable Throwable thrown;
 
-        Run(MethodInvocation call, String job, long tickMillis) {
+        /** Whether a job has begun that is not repeated. */
+        private boolean hasBegun;
+
+        private @Nullable Throwable thrown;
+        private long patientUntilNanos;
+
+        Run(MethodInvocation call, ScheduledJob schedule, long tickMillis) {
             this.call = call;
-            this.job = job;
+            this.schedule = schedule;
+            this.job = schedule.name();
             this.tick = Instant.ofEpochMilli(tickMillis);
         }
 
         void runOrSkip() throws Throwable {
-            long end = System.nanoTime() + PATIENCE.toNanos();
+            renewPatience();
             while (true) {
                 try {
                     attempt();
                     break;
+                } catch (Unfinished again) {
+                    if (Thread.currentThread().isInterrupted()) {
+                        break;
+                    }
+                    renewPatience();
                 } catch (SinkronException failed) {
                     if (hasBegun) {
                         throw thrown != null ? thrown : failed;
+                    }
+                    if (failed instanceof LockTimeoutException && waitsOn()) {
+                        renewPatience();
+                        continue;
                     }
                     if (failed instanceof LockTimeoutException) {
                         skip(Outcome.BUSY, "an earlier run still holds its lock");
                         break;
                     }
-                    if (!mayPass(failed) || System.nanoTime() - end > 0) {
+                    if (!mayPass(failed) || System.nanoTime() - patientUntilNanos > 0) {
                         LOG.warn("Job '{}' skips its tick {}: {}", job, tick, failed.getMessage());
                         throw failed;
                     }
@@ -128,6 +154,10 @@ final class RunOnceInterceptor implements MethodInterceptor {
             if (thrown != null) {
                 throw thrown;
             }
+        }
+
+        private void renewPatience() {
+            patientUntilNanos = System.nanoTime() + PATIENCE.toNanos();
         }
 
         private void attempt() {
@@ -142,23 +172,75 @@ final class RunOnceInterceptor implements MethodInterceptor {
                         tick,
                         MAX_LEAD.toMinutes(),
                         members);
+            } else if (schedule.attempts().isPresent()) {
+                attemptUntilDone(schedule.attempts().get());
             } else if (!node.get().locks().runOnce(LockRequest.exclusive(job), tick.toEpochMilli(), this::run)) {
                 skip(Outcome.TAKEN, "another call has begun this tick or a later one");
             }
         }
 
+        /** Whether a call goes on waiting for another instance, whose job may still fail. */
+        private boolean waitsOn() {
+            return schedule.attempts().isPresent() && schedule.tick(System.currentTimeMillis()) <= tick.toEpochMilli();
+        }
+
+        private void attemptUntilDone(JobAttempts attempts) {
+            LockService locks = node.get().locks();
+            LockRequest request = LockRequest.exclusive(job).maxWait(PATIENCE);
+            if (locks.runUntilDone(request, tick.toEpochMilli(), lock -> runCounted(locks, lock, attempts))) {
+                attempts.forget(locks);
+            } else if (outcome == Outcome.UNAVAILABLE) {
+                skip(Outcome.TAKEN, "another call has ended this tick or a later one");
+            }
+        }
+
+        /** Returns normally after the last attempt, however that ends, so that the tick counts. */
+        private void runCounted(LockService locks, LockHandle lock, JobAttempts attempts) {
+            OptionalInt attempt = attempts.next(locks, tick.toEpochMilli());
+            if (attempt.isEmpty()) {
+                outcome = Outcome.FAILED;
+                LOG.warn("Job '{}' gives its tick {} up after {} attempts", job, tick, attempts.most());
+                return;
+            }
+            boolean isLast = attempt.getAsInt() == attempts.most();
+            proceed(lock, "in attempt " + attempt.getAsInt() + " of " + attempts.most() + " for its tick " + tick);
+            renewPatience();
+            if (thrown != null && !isLast) {
+                // The lock is kept meanwhile, or the waiting instances would use up the attempts at once.
+                pause(attempts.pause());
+                throw new Unfinished();
+            }
+        }
+
+        private void pause(Duration time) {
+            try {
+                Thread.sleep(thrown instanceof InterruptedException ? 0 : time.toMillis());
+            } catch (InterruptedException stopping) {
+                thrown = stopping;
+            }
+            if (thrown instanceof InterruptedException) {
+                Thread.currentThread().interrupt();
+            }
+        }
+
         private void run(LockHandle lock) {
             hasBegun = true;
+            proceed(lock, "and its tick " + tick + " is used");
+        }
+
+        /** @param consequence ends the line that logs a failure */
+        private void proceed(LockHandle lock, String consequence) {
             long began = System.nanoTime();
             try {
                 CurrentLock.proceed(call, lock, CurrentLock.owner());
                 outcome = Outcome.RAN;
+                thrown = null;
                 long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
                 LOG.info("Job '{}' has run for its tick {} in {} ms", job, tick, millis);
             } catch (Throwable failed) {
                 outcome = Outcome.FAILED;
                 thrown = failed;
-                LOG.warn("Job '{}' has failed, and its tick {} is used: {}", job, tick, failed.toString());
+                LOG.warn("Job '{}' has failed, {}: {}", job, consequence, failed.toString());
             }
         }
 

@@ -24,7 +24,7 @@ import org.springframework.util.StringUtils;
  * growing when a release changes the schedule.
  */
 @NullMarked
-record ScheduledJob(String name, List<LongUnaryOperator> schedules) {
+record ScheduledJob(String name, List<LongUnaryOperator> schedules, Optional<JobAttempts> attempts) {
     private static final long MAX_EARLY_MILLIS = 60_000;
 
     /** @throws IllegalStateException if the method or its annotations are wrong */
@@ -40,12 +40,14 @@ record ScheduledJob(String name, List<LongUnaryOperator> schedules) {
             Assert.isTrue(
                     source.method().getReturnType() == void.class,
                     "a call that is skipped has no result; do the work in the method, and return void");
-            String name = source.text(source.annotation().value());
+            String named = source.text(source.annotation().value());
+            String name = named.isEmpty() ? source.name() : named;
             return new ScheduledJob(
-                    name.isEmpty() ? source.name() : name,
+                    name,
                     schedules.stream()
                             .flatMap(schedule -> ticks(schedule, source).stream())
-                            .toList());
+                            .toList(),
+                    JobAttempts.of(source, name));
         });
     }
 

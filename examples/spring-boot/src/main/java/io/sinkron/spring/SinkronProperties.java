@@ -174,6 +174,7 @@ record SinkronProperties(
             @Nullable Integer maxDeliveries,
             @Nullable String deadLetterQueue,
             @Nullable Long maxLength,
+            @Nullable DataSize maxBytes,
             @Nullable Duration retention,
             @Nullable Duration deduplicationWindow) {}
 

@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -38,6 +39,7 @@ import org.springframework.messaging.handler.annotation.Headers;
 @Timeout(120)
 class QueueListenerTest {
     private static final BlockingQueue<Object> SEEN = new LinkedBlockingQueue<>();
+    private static final AtomicInteger PAYOUTS = new AtomicInteger();
     private static ConfigurableApplicationContext app;
     private static Sinkron node;
 
@@ -94,6 +96,19 @@ class QueueListenerTest {
                     : new UncheckedIOException(new EOFException("declined at " + card.attempt()));
         }
 
+        @QueueListener("payouts")
+        void pay(String payout) {
+            if (PAYOUTS.incrementAndGet() < 4) {
+                throw new PostponeException(Duration.ofMillis(1));
+            }
+            SEEN.add(payout);
+        }
+
+        @QueueListener(value = "calls", rate = "${partner:1/h}")
+        void call(String call) {
+            SEEN.add(call);
+        }
+
         @Override
         public void mail(String text) {
             SEEN.add(text);
@@ -110,6 +125,8 @@ class QueueListenerTest {
                 "sinkron.queues.tenants.dead-letter-queue=tenants-failed",
                 "sinkron.queues.cards.max-deliveries=9",
                 "sinkron.queues.cards.dead-letter-queue=cards-failed",
+                "sinkron.queues.payouts.max-deliveries=1",
+                "sinkron.queues.payouts.max-bytes=2MB",
                 "sinkron.queues.orders.max-deliveries=5",
                 "sinkron.queues.orders.visibility-timeout=1m",
                 "sinkron.queues.orders.dead-letter-queue=orders-failed");
@@ -145,6 +162,30 @@ class QueueListenerTest {
         assertEquals(List.of(ORDER), SEEN.take());
         node.queue("outbox", Codec.utf8()).send("no \"JSON\"");
         assertEquals("no \"JSON\"", SEEN.take());
+    }
+
+    @Test
+    void aPostponedMessageHasNotFailed() throws InterruptedException {
+        MessageQueue<String> payouts = node.queue("payouts", Codec.utf8());
+        payouts.send("payout");
+        assertEquals("payout", SEEN.take());
+        assertEquals(2 << 20, payouts.stats().settings().maxBytes());
+    }
+
+    @Test
+    void aListenerKeepsItsRate() throws InterruptedException {
+        MessageQueue<String> calls = node.queue("calls", Codec.utf8());
+        calls.send("first");
+        calls.send("second");
+        assertEquals("first", SEEN.take());
+        Apps.await(
+                "the listener waits for its next turn",
+                () -> !node.locks()
+                        .administration()
+                        .status("sinkron:rate:calls")
+                        .waiters()
+                        .isEmpty());
+        assertEquals(1, calls.stats().ready());
     }
 
     @Test

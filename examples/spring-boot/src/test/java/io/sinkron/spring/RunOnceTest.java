@@ -2,6 +2,7 @@ package io.sinkron.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.micrometer.core.instrument.MeterRegistry;
@@ -12,6 +13,7 @@ import io.sinkron.Sinkron;
 import io.sinkron.SinkronException;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
+import io.sinkron.lock.NotHolderException;
 import io.sinkron.transport.inmemory.TestCluster;
 import java.io.IOException;
 import java.net.URL;
@@ -173,6 +175,81 @@ class RunOnceTest {
                                         .timer()
                                         .count());
                     });
+        }
+    }
+
+    static class Invoices {
+        @Scheduled(fixedRate = 1_000_000, timeUnit = TimeUnit.DAYS)
+        @RunOnce(value = "invoices", untilDone = true, maxAttempts = "${attempts:3}", retryDelay = "1ms")
+        public void write(Runnable work) {
+            work.run();
+        }
+    }
+
+    private static Runnable failingUntil(int success, AtomicInteger runs) {
+        return () -> {
+            if (runs.incrementAndGet() < success) {
+                throw new IllegalStateException("no database");
+            }
+        };
+    }
+
+    @Test
+    void aJobUntilDoneIsRepeatedUntilItReturns() {
+        try (Sinkron node = Sinkron.inMemory();
+                var app = Apps.start(node, Invoices.class)) {
+            AtomicInteger runs = new AtomicInteger();
+            app.getBean(Invoices.class).write(failingUntil(3, runs));
+            app.getBean(Invoices.class).write(Assertions::fail);
+            assertEquals(3, runs.get());
+            Apps.await(
+                    "only the job's own tick is left",
+                    () -> node.locks()
+                                    .administration()
+                                    .ticks("", "", 10)
+                                    .ticks()
+                                    .size()
+                            == 1);
+        }
+    }
+
+    @Test
+    void allInstancesShareTheAttemptsOfATick() {
+        try (Sinkron node = Sinkron.inMemory();
+                var first = Apps.start(node, Invoices.class, "attempts=4");
+                var second = Apps.start(node, Invoices.class, "attempts=4")) {
+            AtomicInteger runs = new AtomicInteger();
+            Runnable failing = failingUntil(Integer.MAX_VALUE, runs);
+            AtomicInteger failedCalls = new AtomicInteger();
+            List.of(first, second).parallelStream().forEach(app -> {
+                try {
+                    app.getBean(Invoices.class).write(failing);
+                } catch (IllegalStateException last) {
+                    failedCalls.incrementAndGet();
+                }
+            });
+            first.getBean(Invoices.class).write(Assertions::fail);
+            assertEquals(4, runs.get());
+            assertTrue(failedCalls.get() > 0);
+        }
+    }
+
+    @Test
+    void anAttemptThatLosesItsLockCountsAndIsRepeated() {
+        try (Sinkron node = Sinkron.inMemory();
+                var app = Apps.start(node, Invoices.class, "attempts=2");
+                Logs logs = new Logs()) {
+            AtomicInteger runs = new AtomicInteger();
+            Runnable robbed = () -> {
+                runs.incrementAndGet();
+                LockHandle lock = CurrentLock.get();
+                node.locks().administration().forceRelease("invoices");
+                Apps.await("the loss is known", () -> !lock.isValid());
+            };
+            assertThrows(
+                    NotHolderException.class, () -> app.getBean(Invoices.class).write(robbed));
+            assertEquals(2, runs.get());
+            assertEquals(1, logs.with("Job 'invoices'", "up after 2 attempts").size(), logs::toString);
         }
     }
 

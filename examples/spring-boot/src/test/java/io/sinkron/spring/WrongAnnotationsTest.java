@@ -103,6 +103,17 @@ class WrongAnnotationsTest {
 
         @QueueListener(value = "a", concurrency = "0")
         void concurrencyIs0(String value) {}
+
+        @QueueListener(value = "a", rate = "20")
+        void messagesAndTheirPeriod(String value) {}
+
+        @Scheduled(fixedRate = 1_000)
+        @RunOnce(maxAttempts = "2")
+        void needUntilDone() {}
+
+        @Scheduled(fixedRate = 1_000)
+        @RunOnce(untilDone = true, maxAttempts = "0")
+        void maxAttemptsIs0() {}
     }
 
     /** Each method is named by words of its error. */
@@ -115,7 +126,7 @@ class WrongAnnotationsTest {
         AnnotatedMethod.all(Wrong.class, RunOnce.class, resolver).forEach(method -> check(method, ScheduledJob::of));
         AnnotatedMethod.all(Wrong.class, QueueListener.class, resolver)
                 .forEach(method -> check(method, source -> ListenerMethod.of(source, new Wrong(), true)));
-        assertEquals(24, checked);
+        assertEquals(27, checked);
     }
 
     private int checked;
