@@ -1,6 +1,7 @@
 package io.sinkron.redis;
 
 import io.sinkron.Bytes;
+import io.sinkron.CertificateExpiry;
 import io.sinkron.Finding;
 import io.sinkron.cluster.CacheUse;
 import io.sinkron.common.CacheKeys;
@@ -216,6 +217,11 @@ final class RedisMemoryStore implements MemoryStore {
 
     private StoreException refusal() {
         return isClosed.get() ? new StoreException("the store is closed", false) : routes.refusal();
+    }
+
+    @Override
+    public List<CertificateExpiry> certificates() {
+        return routes.certificates();
     }
 
     @Override

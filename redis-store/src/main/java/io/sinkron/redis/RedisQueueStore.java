@@ -1,5 +1,6 @@
 package io.sinkron.redis;
 
+import io.sinkron.CertificateExpiry;
 import io.sinkron.Finding;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.spi.MalformedMessageException;
@@ -278,6 +279,11 @@ final class RedisQueueStore implements QueueStore {
         var unused = execution.result.whenComplete((answers, error) -> expiry.used(queue, operations));
         execution.next();
         return execution.result;
+    }
+
+    @Override
+    public List<CertificateExpiry> certificates() {
+        return routes.certificates();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.sinkron.redis;
 
+import io.sinkron.CertificateExpiry;
 import io.sinkron.Finding;
 import io.sinkron.redis.RedisAddress.Host;
 import io.sinkron.redis.RedisServers.Slots;
@@ -273,5 +274,10 @@ final class RedisRoutes implements AutoCloseable {
     public synchronized void close() {
         isClosed = true;
         channels().forEach(RedisChannel::close);
+    }
+
+    /** See {@link RedisServers#certificates}. */
+    List<CertificateExpiry> certificates() {
+        return servers.certificates();
     }
 }

@@ -20,6 +20,7 @@ import io.lettuce.core.resource.Transports;
 import io.netty.channel.EventLoopGroup;
 import io.netty.resolver.AddressResolverGroup;
 import io.netty.util.concurrent.EventExecutor;
+import io.sinkron.CertificateExpiry;
 import io.sinkron.redis.RedisAddress.Host;
 import io.sinkron.spi.StoreException;
 import java.io.IOException;
@@ -80,6 +81,7 @@ final class RedisServers implements AutoCloseable {
     }
 
     private final RedisAddress address;
+    private final RedisTls tls;
     private final Target primary;
 
     /** Null without Sentinel. */
@@ -129,7 +131,7 @@ final class RedisServers implements AutoCloseable {
      */
     RedisServers(String uri, RedisOptions options, AddressResolverGroup<InetSocketAddress> names) throws IOException {
         this.address = new RedisAddress(uri);
-        SslOptions tls = RedisTls.options(address);
+        this.tls = new RedisTls(address);
         this.options = options;
         this.primary = new Target(
                 address.toString(),
@@ -143,7 +145,7 @@ final class RedisServers implements AutoCloseable {
                 .build();
         this.loops = threads.allocate(Transports.eventLoopGroupClass());
         this.client = RedisClient.create(resources);
-        this.client.setOptions(clientOptions(options, tls));
+        this.client.setOptions(clientOptions(options, tls.options()));
         this.client.addListener(new RedisConnectionStateListener() {
             @Override
             public void onRedisConnected(RedisChannelHandler<?, ?> connection, SocketAddress address) {
@@ -163,6 +165,11 @@ final class RedisServers implements AutoCloseable {
 
     RedisAddress address() {
         return address;
+    }
+
+    /** Returns the ends of the certificates that the URI names. May read their files. */
+    List<CertificateExpiry> certificates() {
+        return tls.certificates();
     }
 
     /** The primary, or a cluster's primaries, that the URI leads to. */

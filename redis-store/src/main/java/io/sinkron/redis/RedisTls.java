@@ -2,7 +2,10 @@ package io.sinkron.redis;
 
 import io.lettuce.core.SslOptions;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.sinkron.CertificateExpiry;
+import io.sinkron.pem.Expiries;
 import io.sinkron.pem.Pem;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -14,6 +17,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -30,28 +34,57 @@ final class RedisTls {
 
     private final RedisAddress address;
 
-    /** Applies the last files that could be used. Guarded by this, as the field below. */
-    private Consumer<SslContextBuilder> certificates;
+    /** The last files that could be used. Guarded by this, as the fields below. */
+    private Loaded loaded;
+
+    /** When the files were changed before they were read last. */
+    private List<Long> changedMillis;
 
     private boolean hasWarned;
 
-    private RedisTls(RedisAddress address) throws IOException {
-        this.address = address;
-        this.certificates = read(address);
+    /**
+     * @param chain the client's certificate and its issuers; empty unless the URI names them
+     * @param authorities empty unless the URI names them
+     */
+    private record Loaded(
+            Consumer<SslContextBuilder> configure, List<X509Certificate> chain, List<X509Certificate> authorities) {
+        static final Loaded NONE = new Loaded(context -> {}, List.of(), List.of());
     }
 
     /** @throws IOException if a file can't be used; the message names the file and the cause */
-    static SslOptions options(RedisAddress address) throws IOException {
+    RedisTls(RedisAddress address) throws IOException {
+        this.address = address;
+        this.changedMillis = changedMillis(address);
+        this.loaded = address.isTls() ? read(address) : Loaded.NONE;
+    }
+
+    SslOptions options() {
         SslOptions.Builder options = SslOptions.builder();
         if (address.isTls()) {
-            options.sslContext(new RedisTls(address)::configure);
+            options.sslContext(context -> reload().configure().accept(context));
         }
         return options.build();
     }
 
-    private synchronized void configure(SslContextBuilder context) {
+    /** Returns the ends of the certificates that the URI names. Reads the files if they have changed. */
+    synchronized List<CertificateExpiry> certificates() {
+        if (address.isTls() && (hasWarned || !changedMillis(address).equals(changedMillis))) {
+            reload();
+        }
+        return Expiries.of("redis", loaded.chain(), loaded.authorities(), Instant.now());
+    }
+
+    private static List<Long> changedMillis(RedisAddress address) {
+        return Stream.of("tlsCert", "tlsKey", "tlsCa")
+                .flatMap(parameter -> address.parameter(parameter).stream())
+                .map(file -> new File(file).lastModified())
+                .toList();
+    }
+
+    private synchronized Loaded reload() {
         try {
-            certificates = read(address);
+            changedMillis = changedMillis(address);
+            loaded = read(address);
             hasWarned = false;
         } catch (IOException e) {
             if (!hasWarned) {
@@ -59,27 +92,27 @@ final class RedisTls {
                 LOG.warn("{}. The certificates read before stay in use for Redis", e.getMessage());
             }
         }
-        certificates.accept(context);
+        return loaded;
     }
 
-    private static Consumer<SslContextBuilder> read(RedisAddress address) throws IOException {
+    private static Loaded read(RedisAddress address) throws IOException {
         try {
-            Consumer<SslContextBuilder> own = address.has("tlsCert") ? ownFiles(address) : ownKeyStore();
+            Loaded own = address.has("tlsCert") ? ownFiles(address) : new Loaded(ownKeyStore(), List.of(), List.of());
             if (!address.has("tlsCa")) {
                 return own;
             }
             List<X509Certificate> authorities = pem(address, "tlsCa").certificates();
-            return own.andThen(context -> context.trustManager(authorities));
+            return new Loaded(
+                    own.configure().andThen(context -> context.trustManager(authorities)), own.chain(), authorities);
         } catch (GeneralSecurityException e) {
             throw new IOException(e.getMessage(), e);
         }
     }
 
-    private static Consumer<SslContextBuilder> ownFiles(RedisAddress address)
-            throws IOException, GeneralSecurityException {
+    private static Loaded ownFiles(RedisAddress address) throws IOException, GeneralSecurityException {
         List<X509Certificate> chain = pem(address, "tlsCert").chain(Instant.now());
         PrivateKey key = pem(address, "tlsKey").keyOf(chain.get(0));
-        return context -> context.keyManager(key, chain);
+        return new Loaded(context -> context.keyManager(key, chain), chain, List.of());
     }
 
     private static Pem pem(RedisAddress address, String parameter) throws IOException {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.CertificateExpiry;
 import io.sinkron.FreePorts;
 import io.sinkron.pem.Pem;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.nio.file.StandardCopyOption;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
@@ -162,6 +164,22 @@ class TlsTest {
             assertServes(stores);
         } finally {
             redis.command("CONFIG", "SET", "tls-ca-cert-file", file("ca.pem"));
+        }
+    }
+
+    @Test
+    void theStoresTellWhenTheirCertificatesEndAlsoAfterARenewal() throws Exception {
+        issue("ending", EC);
+        try (RedisStores stores = RedisStores.connect(uri("ending.pem", "ending.key"), RedisOptions.DEFAULT)) {
+            List<CertificateExpiry> ends = stores.queueStore().certificates();
+            assertEquals(
+                    List.of("CN=ending", "CN=authority"),
+                    ends.stream().map(CertificateExpiry::subject).toList());
+            assertEquals(ends, stores.memoryStore().certificates());
+            Instant month = Instant.now().plus(Duration.ofDays(30));
+            assertTrue(ends.get(0).notAfter().isBefore(month));
+            openssl("req -x509 -CA ca.pem -CAkey ca.key -days 90 -subj /CN=ending -key ending.key -out ending.pem");
+            assertTrue(stores.queueStore().certificates().get(0).notAfter().isAfter(month));
         }
     }
 
