@@ -137,8 +137,9 @@ public final class Findings {
             keep(
                     FindingCode.SNAPSHOT_FAILED.finding(
                             refused.follower().value(),
-                            refused.follower() + " cannot write the leader's snapshot of " + refused.bytes() / MEBIBYTE
-                                    + " MiB (" + refused.reason() + "), and stays behind until it can"),
+                            "member " + refused.follower() + " cannot write the leader's snapshot of "
+                                    + refused.bytes() / MEBIBYTE + " MiB (" + refused.reason()
+                                    + "), and stays behind until it can"),
                     REFUSED_SNAPSHOT_NANOS);
         } else if (event instanceof NodeEvent.LineIncoherent incoherent) {
             happened(FindingCode.CACHE_INCOHERENT.finding("a cache line is incoherent: " + incoherent.finding()));

@@ -141,7 +141,10 @@ function clients(status, all) {
 }
 
 async function refresh() {
-  const [status, report] = await Promise.all([get('cluster'), get('findings?scope=cluster')]);
+  const [status, report] = await Promise.all([get('cluster'), get('findings?scope=cluster')]).catch(problem => {
+    show(box.querySelector('.headline'), h('h1', {}, h('b', {}, "The cluster's state is unknown")));
+    throw problem;
+  });
   // A critical finding explains why its service can't be read.
   const showHeadline = () => show(box.querySelector('.headline'), headline(status, report,
     unread.filter(part => !report.findings.some(finding => finding.severity === 'critical' && finding.services.includes(part.services[0])))));

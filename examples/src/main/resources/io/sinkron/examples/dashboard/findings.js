@@ -16,7 +16,7 @@ export const missing = (what, problem, services) => ({
 export function brief(findings) {
   if (!findings.length) return '';
   const stopped = ['locks', 'queues', 'caches'].filter(service => findings.some(each => each.severity === 'critical' && each.services.includes(service)));
-  return stopped.length ? `No ${listed(stopped)}` : count(findings.length, 'finding');
+  return stopped.length ? `${capital(listed(stopped))} are down` : count(findings.length, 'finding');
 }
 
 /** Says "well" only of nodes that have said so themselves. */
@@ -45,7 +45,7 @@ export function headline(status, report, extra) {
     h('h1', {}, title(status, report, findings)),
     h('p', {}, status.leader && `${status.leader} leads in term ${status.term}. View ${status.view.epoch}.`,
       status.leader && status.tolerable_failures > 0 && ` Up to ${count(status.tolerable_failures, 'more member')} may fail.`,
-      status.leader && status.members.length === 1 && ' The cluster stops if it fails.',
+      status.leader && status.members.length === 1 && ' It is the only member.',
       unasked.length > 0 && ` The findings of ${listed(unasked)} are not shown: that needs an HTTP API of release 0.3.0 or later.`),
     findings.length > 0 && h('ul', { class: 'findings' }, findings.map(card))];
 }

@@ -238,7 +238,7 @@ class DashboardTest {
             browser.awaitText(".finding.critical", "redis-away");
             browser.awaitText("h1", "Redis");
             browser.awaitText(".shares", "queues unknown");
-            browser.awaitText(".status", "No queues and caches");
+            browser.awaitText(".status", "Queues and caches are down");
             assertFalse(browser.texts("main").get(0).contains("well"));
             picture("redis-away", WIDE);
             for (int width : new int[] {WIDE, 760, NARROW}) {
@@ -255,6 +255,8 @@ class DashboardTest {
             go("cluster", ".finding", "redis-away");
             assertReadable();
             picture("redis-away", NARROW);
+            server.halt();
+            browser.awaitText("h1", "state is unknown");
             open("waits", WIDE, "h1", "");
         }
     }
