@@ -124,6 +124,8 @@
       <properties>
         <!-- Their classes name annotations that they don't bring. -->
         <javac.lint>all,-processing,-classfile</javac.lint>
+        <boot.version>3.5.16</boot.version>
+        <spring.version>6.2.19</spring.version>
       </properties>
       <dependencyManagement>
         <dependencies>
@@ -190,6 +192,33 @@
           <artifactId>infinispan-component-annotations</artifactId>
           <version>${infinispan.version}</version>
           <scope>provided</scope>
+        </dependency>
+        <!-- Without Spring Boot's starters, whose logging and JSON differ from the other peers' releases. -->
+        <dependency>
+          <groupId>io.sinkron</groupId>
+          <artifactId>sinkron-spring-boot-starter</artifactId>
+          <version>${project.version}</version>
+          <exclusions>
+            <exclusion>
+              <groupId>org.springframework.boot</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-autoconfigure</artifactId>
+          <version>${boot.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework</groupId>
+          <artifactId>spring-context-support</artifactId>
+          <version>${spring.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework</groupId>
+          <artifactId>spring-tx</artifactId>
+          <version>${spring.version}</version>
         </dependency>
       </dependencies>
       <build>

@@ -44,6 +44,7 @@ final class Contests {
                 sharedWrites(),
                 invalidations(),
                 hits(),
+                springHits(),
                 misses(),
                 deadlock(),
                 http(),
@@ -215,6 +216,19 @@ final class Contests {
                 contest,
                 Entry.of("ConcurrentHashMap", "this process only", Hits.OfMap.class, 1)
                         .alone(1));
+    }
+
+    private static Contest springHits() {
+        Entry ours = Entry.peer("Sinkron, values: local", "linearizable", "SpringHits$OfSinkron", 1)
+                .alone(1);
+        Entry caffeine = Entry.peer("Spring's Caffeine cache", "this process only", "SpringHits$OfCaffeine", 1)
+                .alone(1);
+        return new Contest(
+                "spring",
+                "1,000 hits of a local value through @Cacheable",
+                18,
+                List.of(ours, caffeine),
+                List.of(new Goal("1,000 hits through `@Cacheable`", ours, caffeine, 1, MEAN_TIME, 2)));
     }
 
     private static Contest misses() {

@@ -26,12 +26,13 @@ public final class Hits {
 
     private Hits() {}
 
-    private abstract static class LocalHits implements Contender {
+    /** Reads keys that a cache has. */
+    public abstract static class LocalHits implements Contender {
         private final Function<Long, ?> cache;
         private final Closeable close;
         private final Long[] keys = LongStream.range(0, KEYS).boxed().toArray(Long[]::new);
 
-        LocalHits(Function<Long, ?> cache, Closeable close) {
+        protected LocalHits(Function<Long, ?> cache, Closeable close) {
             this.cache = cache;
             this.close = close;
         }
