@@ -57,7 +57,10 @@ final class LocalObjects {
 
     /** Returns the key's object if it is valid for this entry. */
     Cache.@Nullable ValueWrapper find(String key, CacheEntry<Bytes> entry) {
-        Kept kept = objects.contains(key) ? objects.get(key).get() : null;
+        // The map makes a place for each key that it is asked for, and shared values need none.
+        Kept kept = isToken(entry.value()) || objects.contains(key)
+                ? objects.get(key).get()
+                : null;
         return kept != null && kept.basis() == basis(entry) ? kept : null;
     }
 

@@ -24,7 +24,7 @@ import org.springframework.integration.support.locks.LockRegistry;
 final class OptionalConfiguration {
     /** Sinkron's health switch, which has the default of all of Spring Boot's indicators. */
     static final String IS_HEALTH_ON =
-            "${management.health.sinkron.enabled:${management.health.defaults.enabled:true}}";
+            "#{!'${management.health.sinkron.enabled:${management.health.defaults.enabled:true}}'.equalsIgnoreCase('false')}";
 
     private static final String INDICATOR = "sinkronHealthIndicator";
 

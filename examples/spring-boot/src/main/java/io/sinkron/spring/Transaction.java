@@ -75,6 +75,13 @@ final class Transaction {
         participants.values().forEach(Participant::dropValues);
     }
 
+    /** Reports the messages of a transaction that may have committed. They are dropped, as after a rollback. */
+    void warnOfUnsent() {
+        if (!sends.isEmpty()) {
+            LOG.error("The outcome of a transaction is unknown, and its {} messages are not sent", sends.size());
+        }
+    }
+
     boolean hasEnded() {
         return hasEnded;
     }

@@ -129,6 +129,9 @@ final class Transactions {
             if (transaction.equals(TransactionSynchronizationManager.getResource(Transaction.class))) {
                 suspend();
             }
+            if (status == STATUS_UNKNOWN) {
+                transaction.warnOfUnsent();
+            }
             transaction.end(status == STATUS_COMMITTED);
         }
     }

@@ -27,6 +27,15 @@ final class ValueFields {
         }
     };
 
+    private static final ClassValue<List<Field>> INSTANCE_FIELDS = new ClassValue<>() {
+        @Override
+        protected List<Field> computeValue(Class<?> type) {
+            return FIELDS.get(type).stream()
+                    .filter(field -> !Modifier.isStatic(field.getModifiers()))
+                    .toList();
+        }
+    };
+
     private ValueFields() {}
 
     static boolean isOfJdk(Class<?> type) {
@@ -36,18 +45,16 @@ final class ValueFields {
 
     /** Returns the instance fields outside of the JDK's classes, in an order that is the same in every process. */
     static List<Field> of(Class<?> type) {
-        return FIELDS.get(type).stream()
-                .filter(field -> !Modifier.isStatic(field.getModifiers()))
-                .toList();
+        return INSTANCE_FIELDS.get(type);
     }
 
     /** Returns whether a static field of the object's own class refers to it, so that programs may use {@code ==}. */
     static boolean isConstant(Object value) {
         for (Field field : FIELDS.get(value.getClass())) {
-            if (Modifier.isStatic(field.getModifiers()) && field.getType().isInstance(value)) {
-                if (read(field, null) == value) {
-                    return true;
-                }
+            if (Modifier.isStatic(field.getModifiers())
+                    && field.getType().isInstance(value)
+                    && read(field, null) == value) {
+                return true;
             }
         }
         return false;
