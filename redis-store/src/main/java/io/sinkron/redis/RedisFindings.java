@@ -30,7 +30,7 @@ final class RedisFindings {
         Map<List<String>, Finding> found = new LinkedHashMap<>();
         for (RedisChannel channel : channels) {
             if (channel.connection() == null) {
-                String trouble = channel.trouble();
+                String trouble = channel.trouble().replaceFirst("\\.$", "");
                 add(
                         DENIED.matcher(trouble).find()
                                 ? FindingCode.REDIS_ACCESS_DENIED.finding("Redis refuses this node at " + trouble)

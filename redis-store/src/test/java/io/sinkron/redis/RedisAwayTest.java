@@ -7,6 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.Finding;
@@ -15,6 +19,7 @@ import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
+import io.sinkron.cluster.NodeEvent;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueFullException;
@@ -28,6 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** A node whose Redis is away, refuses its password, or is full. Its locks go on, also over a restart. */
 @Tag("slow")
@@ -49,6 +55,27 @@ class RedisAwayTest {
     }
 
     @Test
+    void aHealthyStartAndStopLogNoWarningAndBeginOneView() throws Exception {
+        Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        root.addAppender(lines);
+        try {
+            serve(redis.uri());
+            assertEquals(1, node.cluster().status().active().epoch());
+            node.close();
+        } finally {
+            root.detachAppender(lines);
+        }
+        assertEquals(
+                List.of(),
+                lines.list.stream()
+                        .filter(line -> line.getLevel().isGreaterOrEqual(Level.WARN))
+                        .map(ILoggingEvent::getFormattedMessage)
+                        .toList());
+    }
+
+    @Test
     void aNodeRestartsWithoutItsRedisServesLocksAndTakesUpTheRestLater() throws Exception {
         serve(redis.uri());
         assertEquals(List.of(), findings());
@@ -63,6 +90,9 @@ class RedisAwayTest {
 
         redis.restart();
         assertTakesUpTheRest(FindingCode.REDIS_AWAY);
+        assertFalse(
+                node.cluster().recentEvents().stream().anyMatch(past -> past.event() instanceof NodeEvent.LeaseLost),
+                "the view that another server begins costs no lease");
     }
 
     @Test
@@ -167,11 +197,13 @@ class RedisAwayTest {
     private void assertServesOnlyLocks() throws InterruptedException {
         assertLocks();
         long end = System.nanoTime() + PATIENCE.toNanos();
-        while (!node.cluster().isReady(ServiceKind.LOCKS)) {
+        // Each service has its own connection, and notices the loss by itself.
+        while (!node.cluster().isReady(ServiceKind.LOCKS)
+                || node.cluster().isReady(ServiceKind.QUEUES)
+                || node.cluster().isReady(ServiceKind.CACHES)) {
             assertTrue(System.nanoTime() < end, () -> findings().toString());
             Thread.sleep(10);
         }
-        assertFalse(node.cluster().isReady(ServiceKind.QUEUES));
         assertFalse(node.cluster().isReady());
     }
 
