@@ -1,6 +1,7 @@
 package io.sinkron.node;
 
 import io.sinkron.Answer;
+import io.sinkron.Finding;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.Setting;
 import io.sinkron.machine.cache.CacheRequest.Updater;
@@ -101,8 +102,8 @@ public sealed interface Input
     /** The external store that this setting needs has answered, and belongs to this cluster. */
     record StoreReached(Setting place) implements Input {}
 
-    /** The external stores have these troubles, for people; empty if they have none. */
-    record StoreTroubles(List<String> troubles) implements Input {}
+    /** The stores of queues and caches have these findings, which the member's clients list too. */
+    record StoreTroubles(List<Finding> troubles) implements Input {}
 
     /** Names the server of the external main memory, before the node's first turn. */
     record MemoryServer(String server) implements Input {}

@@ -173,7 +173,7 @@ public final class EventLoop extends Loop<Node> implements Driver {
         }
         if (now - clocksComparedNanos >= REPORT_NANOS) {
             compareClocks();
-            List<String> troubles = Findings.reasonsNotReady(stores.findings(status().settings()));
+            List<Finding> troubles = findings.forClients(stores.findings(status().settings()));
             node.step(new Input.StoreTroubles(troubles), SystemClock.nanos());
         }
     }

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,9 @@ public final class Findings {
     static final int MAX_SUBJECTS = 16;
 
     static final String OTHERS = "(others)";
+
+    /** They are part of every status that a client gets. */
+    private static final int MAX_FOR_CLIENTS = 8;
 
     private static final long MEBIBYTE = 1 << 20;
 
@@ -162,6 +166,20 @@ public final class Findings {
         all.forEach(finding -> distinct.merge(FindingId.of(finding), finding, Findings::merged));
         return distinct.values().stream()
                 .sorted(Comparator.comparing(Finding::severity).reversed())
+                .toList();
+    }
+
+    /**
+     * Returns what a member tells its clients, the worst first: the findings of its external stores, and those about
+     * the replicated queues.
+     */
+    List<Finding> forClients(List<Finding> ofStores) {
+        Set<String> codes =
+                new HashSet<>(Set.of(FindingCode.MESSAGES_DROPPED.code(), FindingCode.IDS_FORGOTTEN.code()));
+        ofStores.forEach(finding -> codes.add(finding.code()));
+        return list(ofStores).stream()
+                .filter(finding -> codes.contains(finding.code()))
+                .limit(MAX_FOR_CLIENTS)
                 .toList();
     }
 

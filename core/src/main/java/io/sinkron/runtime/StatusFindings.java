@@ -78,13 +78,15 @@ public final class StatusFindings {
      */
     public static List<Finding> ofClient(ClientNode client, long nanos) {
         NodeStatus status = client.status();
-        String reasons = String.join("; ", client.reasonsNotReady(nanos));
         if (!status.isLeaseValid(nanos)) {
-            return List.of(FindingCode.NO_MEMBER.finding(reasons.isEmpty() ? "this client has no member" : reasons));
+            return List.of(FindingCode.NO_MEMBER.finding(String.join("; ", client.reasonsWithoutMember())));
         }
         List<Finding> findings = new ArrayList<>(0);
-        if (!reasons.isEmpty()) {
-            findings.add(FindingCode.STORE_UNAVAILABLE.finding(reasons).withServices(external(status)));
+        for (Finding finding : client.storeFindings()) {
+            // A member of release 0.2.0 doesn't say which services fail.
+            boolean isOfBoth = FindingCode.STORE_UNAVAILABLE.matches(finding)
+                    && finding.services().size() > 1;
+            findings.add(isOfBoth ? finding.withServices(external(status)) : finding);
         }
         addOfCluster(status, findings);
         return findings;

@@ -1,6 +1,9 @@
 package io.sinkron.wire;
 
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
+import io.sinkron.ServiceKind;
 import io.sinkron.cluster.CacheUse;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus.StateUse;
@@ -17,6 +20,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
@@ -43,7 +47,33 @@ final class StatusWire {
         write(out.varint(status.level()), status.state());
         out.varint(status.clients().size());
         status.clients().forEach((member, clients) -> out.node(member).varint(clients));
-        out.list(status.storeTroubles(), WireWriter::text);
+        if (out.knows(FeatureLevel.V3)) {
+            out.list(status.storeFindings(), StatusWire::write);
+        } else {
+            List<Finding> critical = status.storeFindings().stream()
+                    .filter(finding -> finding.severity() == Finding.Severity.CRITICAL)
+                    .toList();
+            out.list(critical, (o, finding) -> o.text(finding.message()));
+        }
+    }
+
+    private static void write(WireWriter out, Finding finding) {
+        out.text(finding.code()).text(finding.severity().name());
+        out.list(List.copyOf(finding.services()), (o, service) -> o.text(service.name()));
+        out.text(finding.subject()).text(finding.message()).text(finding.action());
+    }
+
+    private static Finding readFinding(WireReader in) throws MalformedMessageException {
+        if (!in.knows(FeatureLevel.V3)) {
+            return FindingCode.STORE_UNAVAILABLE.finding(in.text());
+        }
+        return new Finding(
+                in.text(),
+                Finding.Severity.valueOf(in.text()),
+                Set.copyOf(in.list(1, each -> ServiceKind.valueOf(each.text()))),
+                in.text(),
+                in.text(),
+                in.text());
     }
 
     static ClientMessage.Status readStatus(WireReader in) throws MalformedMessageException {
@@ -62,7 +92,7 @@ final class StatusWire {
                     in.varint32("feature level"),
                     readUse(in),
                     readClients(in),
-                    in.list(1, WireReader::text));
+                    in.list(1, StatusWire::readFinding));
         } catch (IllegalArgumentException e) {
             throw in.malformed(String.valueOf(e.getMessage()));
         }

@@ -2,6 +2,8 @@ package io.sinkron.formats;
 
 import io.sinkron.Answer;
 import io.sinkron.Bytes;
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.Configuration;
@@ -118,6 +120,10 @@ public final class ClientSamples {
                 samples.of(NodeEvent.class).stream()
                         .filter(event -> ClientMessage.Event.isPassedOn((NodeEvent) event))
                         .toArray());
+        samples.with(
+                Finding.class,
+                FindingCode.REDIS_AWAY.finding("away").withAction("Act."),
+                FindingCode.MESSAGES_DROPPED.finding("q", "dropped").withAction("Act."));
         samples.with(ClientMessage.Applied.class, new ClientMessage.Applied(1, new LockAnswer.Done()));
         samples.with(ClientMessage.Grants.class, new ClientMessage.Grants(Map.of("session", Map.of(1L, 2))));
         samples.with(

@@ -14,6 +14,8 @@ import io.sinkron.machine.client.ClientMessage;
 import io.sinkron.node.ClientGroup.Pipe;
 import io.sinkron.node.client.ClientNode;
 import io.sinkron.node.client.ClientOptions;
+import io.sinkron.runtime.Findings;
+import io.sinkron.runtime.StatusFindings;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -84,7 +86,7 @@ class AnotherClusterTest {
 
     private void loseTheCluster() {
         pass(1, At.OURS, At.OURS, At.OURS);
-        assertEquals(List.of(), client.reasonsNotReady(now));
+        assertEquals(List.of(), Findings.reasonsNotReady(StatusFindings.ofClient(client, now)));
         List.copyOf(addresses.keySet()).forEach(number -> client.step(new Input.Disconnected(number, "reset"), now));
     }
 

@@ -14,6 +14,8 @@ import io.sinkron.machine.client.ClientIds;
 import io.sinkron.machine.queue.QueueRequest;
 import io.sinkron.node.client.ClientNode;
 import io.sinkron.node.client.ClientOptions;
+import io.sinkron.runtime.Findings;
+import io.sinkron.runtime.StatusFindings;
 import io.sinkron.service.Request;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.Message;
@@ -244,7 +246,7 @@ final class ClientGroup {
         }
 
         List<String> reasons() {
-            return node.reasonsNotReady(members.now());
+            return Findings.reasonsNotReady(StatusFindings.ofClient(node, members.now()));
         }
 
         /** Makes a call with this timeout, and returns its id. */

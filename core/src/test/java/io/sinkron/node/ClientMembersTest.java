@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.MembershipChange;
@@ -23,6 +25,8 @@ import io.sinkron.node.ClientGroup.Client;
 import io.sinkron.node.ClientGroup.Pipe;
 import io.sinkron.node.client.ClientNode;
 import io.sinkron.node.client.ClientOptions;
+import io.sinkron.runtime.Findings;
+import io.sinkron.runtime.StatusFindings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -96,10 +100,13 @@ class ClientMembersTest {
     @Test
     void aClientIsNotReadyWhileItsMemberCannotUseItsStore() {
         Client client = group.clientOf(N1);
-        for (List<String> troubles : List.of(List.of("the external store is unreachable"), List.<String>of())) {
-            group.members.step(N1, new Input.StoreTroubles(troubles));
+        Finding full = FindingCode.REDIS_FULL.finding("Redis is full");
+        Finding away = FindingCode.REDIS_AWAY.finding("Redis is away");
+        for (List<Finding> found : List.of(List.of(full), List.of(away), List.<Finding>of())) {
+            group.members.step(N1, new Input.StoreTroubles(found));
             group.members.settle();
-            assertEquals(troubles, client.reasons());
+            assertEquals(found, StatusFindings.ofClient(client.node, group.members.now()));
+            assertEquals(found.contains(away) ? List.of("Redis is away") : List.of(), client.reasons());
         }
     }
 
@@ -135,8 +142,10 @@ class ClientMembersTest {
             client.step(new Input.Arrived(connection, new ClientMessage.Welcome(clusterId, 1, ours.status()), 1), now);
             client.step(new Input.Tick(now), now);
             List<NodeEffect> effects = client.effects(now);
-            wasReady.add(client.reasonsNotReady(now).isEmpty());
-            assertTrue(client.reasonsNotReady(now).stream().allMatch(reason -> reason.contains("another cluster")));
+            wasReady.add(Findings.reasonsNotReady(StatusFindings.ofClient(client, now))
+                    .isEmpty());
+            assertTrue(Findings.reasonsNotReady(StatusFindings.ofClient(client, now)).stream()
+                    .allMatch(reason -> reason.contains("another cluster")));
             for (NodeEffect effect : effects) {
                 if (effect instanceof NodeEffect.OfConnection used) {
                     client.step(new Input.Disconnected(used.connection(), "reset"), now);

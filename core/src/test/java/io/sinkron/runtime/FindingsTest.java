@@ -111,6 +111,15 @@ class FindingsTest {
     }
 
     @Test
+    void clientsGetTheFindingsOfTheStoresAndNotThoseOfTheMemberItself() {
+        Finding dropped = FindingCode.MESSAGES_DROPPED.finding("q", "dropped");
+        Finding away = FindingCode.REDIS_AWAY.finding("away");
+        findings.happened(dropped);
+        findings.happened(FindingCode.DISK_FILLING.finding("this node's disk fills"));
+        assertEquals(List.of(away, dropped), findings.forClients(List.of(away)));
+    }
+
+    @Test
     void anAdapterThatFailsIsAFinding() {
         Adapter broken = new Adapter() {
             @Override

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.common.ClientVersion;
 import io.sinkron.common.FeatureLevel;
@@ -54,6 +55,17 @@ class ClientWireTest {
                     assertEquals(message, wire.decode(ByteBuffer.wrap(wire.encode(message, VERSION)), VERSION));
                     return message.getClass();
                 });
+    }
+
+    @Test
+    void anOldClientGetsTheMessagesOfCriticalFindingsOnly() throws Exception {
+        Message status = ClientSamples.ofMember().stream()
+                .filter(ClientMessage.Status.class::isInstance)
+                .findFirst()
+                .orElseThrow();
+        Message old = wire.decode(ByteBuffer.wrap(wire.encode(status, ClientVersion.V1)), ClientVersion.V1);
+        assertEquals(
+                List.of(FindingCode.STORE_UNAVAILABLE.finding("away")), ((ClientMessage.Status) old).storeFindings());
     }
 
     @Test

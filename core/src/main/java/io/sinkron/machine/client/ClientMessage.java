@@ -1,6 +1,7 @@
 package io.sinkron.machine.client;
 
 import io.sinkron.Answer;
+import io.sinkron.Finding;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.Configuration;
 import io.sinkron.cluster.NodeEvent;
@@ -70,7 +71,8 @@ public sealed interface ClientMessage extends Message {
      * The cluster as the member knows it; see {@code NodeStatus}. It precedes the answer of a call that changed it.
      *
      * @param isServing whether the member has a lease and knows a leader
-     * @param storeTroubles why the member can't use its external stores, for people; empty if it can
+     * @param storeFindings the member's findings about the stores of queues and caches. Version 1 has only the messages
+     *     of the critical ones
      */
     record Status(
             NodeId member,
@@ -86,7 +88,7 @@ public sealed interface ClientMessage extends Message {
             int level,
             StateUse state,
             Map<NodeId, Integer> clients,
-            List<String> storeTroubles)
+            List<Finding> storeFindings)
             implements ClientMessage {}
 
     /** Answers a {@link Ping}. */

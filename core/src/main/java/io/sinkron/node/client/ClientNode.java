@@ -1,5 +1,6 @@
 package io.sinkron.node.client;
 
+import io.sinkron.Finding;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.NodeEvent;
@@ -64,7 +65,7 @@ public final class ClientNode implements Machine {
     private long servedNanos;
     private volatile NodeStatus status;
     private volatile List<String> reasons;
-    private volatile List<String> storeTroubles = List.of();
+    private volatile List<Finding> storeFindings = List.of();
     private long now;
 
     /**
@@ -284,9 +285,14 @@ public final class ClientNode implements Machine {
         return lines;
     }
 
-    /** Returns why this client doesn't serve at this time, for people; empty if it does. Thread-safe. */
-    public List<String> reasonsNotReady(long time) {
-        return status.isLeaseValid(time) ? storeTroubles : reasons;
+    /** Returns why this client has no member that serves, or won't when its lease has ended. Thread-safe. */
+    public List<String> reasonsWithoutMember() {
+        return reasons;
+    }
+
+    /** Returns its member's last findings about the stores of queues and caches. Thread-safe. */
+    public List<Finding> storeFindings() {
+        return storeFindings;
     }
 
     /** Passes the changes of the connection on to its users. */
@@ -323,7 +329,7 @@ public final class ClientNode implements Machine {
         @Override
         public void statusChanged(ClientMessage.Status before, long time) {
             ClientMessage.Status after = link.status();
-            storeTroubles = after.storeTroubles();
+            storeFindings = after.storeFindings();
             reasons = link.reasons();
             if (before.term() != after.term() || !before.leader().equals(after.leader())) {
                 commands.repeat(time);

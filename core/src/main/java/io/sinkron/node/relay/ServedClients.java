@@ -1,6 +1,7 @@
 package io.sinkron.node.relay;
 
 import io.sinkron.Answer;
+import io.sinkron.Finding;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.NodeEvent;
@@ -70,7 +71,7 @@ public final class ServedClients implements Outputs.Clients {
 
     private long leftByNanos;
     private boolean isSendingAway;
-    private List<String> storeTroubles = List.of();
+    private List<Finding> storeFindings = List.of();
 
     /** The status of the last turn in which there were connections. */
     private ClientMessage.@Nullable Status status;
@@ -98,9 +99,9 @@ public final class ServedClients implements Outputs.Clients {
         return !subscribers.isEmpty();
     }
 
-    /** Sets the troubles of the member's external stores, which make its clients not ready, too. */
-    public void storesHave(List<String> troubles) {
-        storeTroubles = troubles;
+    /** Sets the findings about the member's stores. Critical ones make its clients not ready, too. */
+    public void storesHave(List<Finding> findings) {
+        storeFindings = findings;
     }
 
     public void connected(Input.Connected opened, long now) {
@@ -302,7 +303,7 @@ public final class ServedClients implements Outputs.Clients {
                 node.level(),
                 node.state(),
                 node.clients(),
-                storeTroubles);
+                storeFindings);
     }
 
     /** Whether a change can't wait for the next ping. */
@@ -314,9 +315,22 @@ public final class ServedClients implements Outputs.Clients {
                 || before.active().epoch() != after.active().epoch()
                 || before.level() != after.level()
                 || before.state().isFull() != after.state().isFull()
-                || before.storeTroubles().isEmpty() != after.storeTroubles().isEmpty()
+                || !isAlike(before.storeFindings(), after.storeFindings())
                 || !before.group().equals(after.group())
                 || !before.settings().equals(after.settings());
+    }
+
+    /** Other values in a message are no news: they may change every second. */
+    private static boolean isAlike(List<Finding> before, List<Finding> after) {
+        boolean isAlike = before.size() == after.size();
+        for (int i = 0; isAlike && i < before.size(); i++) {
+            Finding old = before.get(i);
+            Finding next = after.get(i);
+            isAlike = old.code().equals(next.code())
+                    && old.subject().equals(next.subject())
+                    && old.services().equals(next.services());
+        }
+        return isAlike;
     }
 
     private void welcome(ServedClient client, ClientMessage.Status present, long clusterId, long now) {
