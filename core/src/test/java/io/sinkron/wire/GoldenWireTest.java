@@ -19,6 +19,7 @@ import io.sinkron.formats.Samples;
 import io.sinkron.machine.cache.CacheMessage;
 import io.sinkron.machine.cache.CacheMessage.Grant;
 import io.sinkron.machine.cache.CacheMessage.Permission;
+import io.sinkron.machine.cache.MemoryTable;
 import io.sinkron.machine.cache.MemoryTable.ForgetDead;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.cluster.ClusterCommand;
@@ -155,6 +156,19 @@ class GoldenWireTest {
             assertEquals(answer, AnswerWire.read(new WireReader(out.toBytes())));
         }
         golden.check((name, bytes, level) -> AnswerWire.read(new WireReader(Bytes.wrap(bytes))));
+    }
+
+    @Test
+    void theHorizonInSnapshots() throws Exception {
+        Golden golden = new Golden("horizons");
+        MemoryTable.Horizon horizon = new MemoryTable.Horizon(1, 2, 3, 4);
+        WireWriter out = new WireWriter();
+        ImageWire.write(out, horizon);
+        golden.add(name(horizon), out.toByteArray());
+        golden.check((name, bytes, level) -> {
+            WireReader in = new WireReader(Bytes.wrap(bytes));
+            assertEquals(horizon, ImageWire.read(in.u8(), in));
+        });
     }
 
     @Test

@@ -153,6 +153,7 @@ final class Applications implements ApplicationWorkload {
         add(Habit.LATEST_CHANGES, new Reconfiguring(run));
         add(Habit.CACHE, new Caching(run, caches));
         add(Habit.OWN_STORE, new OwnStore(run, caches));
+        add(Habit.EVICTING, new Evicting(run, caches));
         add(Habit.NAMES_USED_ONCE, new NamesUsedOnce(run, caches));
         add(Habit.ODD_ARGUMENTS, new OddCalls(run, caches));
         if (!habits.contains(Habit.SMALL_BUDGET)) {

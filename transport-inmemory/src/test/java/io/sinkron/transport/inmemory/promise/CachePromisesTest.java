@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
+import io.sinkron.IndeterminateException;
 import io.sinkron.UnavailableException;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheEntry;
@@ -327,5 +328,57 @@ class CachePromisesTest {
         assertTrue(cache(cutOff).getIfLocal("k").isPresent());
         put(leader, "k", "new", Durability.WRITE_THROUGH);
         assertEquals(Optional.empty(), cache(cutOff).getIfLocal("k"));
+    }
+
+    private long add(int node, long amount, CallOptions options) {
+        return three.call(
+                node,
+                () -> three.node(node)
+                        .cache("stock", Codec.utf8(), Codec.longs())
+                        .mergeAsync("apples", amount, Long::sum, PutOptions.DEFAULT, options)
+                        .join()
+                        .map(CacheEntry::value)
+                        .orElse(-1L));
+    }
+
+    @Test
+    void theMarksOfClientsDisplaceNoIdempotencyKey() {
+        add(0, 1_000, PATIENT.idempotent("order"));
+        for (int i = 0; i < 20; i++) {
+            add(three.addClient(), 1, PATIENT);
+        }
+        add(3, 1_000, PATIENT.idempotent("order"));
+        assertEquals(1_020, add(1, 0, PATIENT));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theRepetitionOfADisplacedKeyEndsAsUnknownWithoutAnEffect(boolean isClient) {
+        int node = isClient ? three.addClient() : 1;
+        for (int i = 0; i < 300; i++) {
+            add(0, 1, PATIENT.idempotent("order-" + i));
+        }
+        Duration began = three.now();
+        for (int i : new int[] {0, 256, 283}) {
+            assertThrows(IndeterminateException.class, () -> add(node, 1, PATIENT.idempotent("order-" + i)));
+        }
+        assertBetween(Duration.ZERO, SECOND, three.now().minus(began));
+        add(node, 1, PATIENT.idempotent("order-284"));
+        assertEquals(300, add(2, 0, PATIENT));
+    }
+
+    @Test
+    void aReadAfterACancelledReadWaitsForNoTimer() {
+        for (int i = 0; i < 12; i++) {
+            String key = "k" + i;
+            put(0, key, "v", Durability.WRITE_THROUGH);
+            get(1, "the cache is open");
+            Duration began = three.now();
+            three.run(1, () -> {
+                cache(1).getAsync(key, PATIENT).cancel(false);
+                cache(1).get(key);
+            });
+            assertBetween(Duration.ZERO, Duration.ofMillis(40), three.now().minus(began));
+        }
     }
 }

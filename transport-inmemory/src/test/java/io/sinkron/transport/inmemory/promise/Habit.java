@@ -31,6 +31,8 @@ enum Habit {
     CACHE(0.4),
     /** A cache has a loader and a writer for the application's own store. */
     OWN_STORE(0.4),
+    /** Caches evict: one has a bound, and one loads ever new keys. */
+    EVICTING(0.4),
     /** Queues and caches get a new name, are used once, and are dropped. */
     NAMES_USED_ONCE(0.3),
     /** Any method is called with arguments at and past their limits. */

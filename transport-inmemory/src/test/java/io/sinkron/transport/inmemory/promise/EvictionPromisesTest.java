@@ -1,0 +1,294 @@
+package io.sinkron.transport.inmemory.promise;
+
+import static io.sinkron.transport.inmemory.sim.SimulatedNodes.BUDGET_BYTES;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.BadRequestException;
+import io.sinkron.CallOptions;
+import io.sinkron.Codec;
+import io.sinkron.StateFullException;
+import io.sinkron.cache.CacheConfig;
+import io.sinkron.cache.CacheEntry;
+import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.PutOptions;
+import io.sinkron.cluster.CacheUse;
+import io.sinkron.cluster.NodeStatus.StateUse;
+import io.sinkron.common.FeatureLevel;
+import io.sinkron.transport.inmemory.sim.SimulatedNodes;
+import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The promises of eviction, in a cluster whose budget is a mebibyte. */
+@Tag("slow")
+class EvictionPromisesTest {
+    private static final String PAGE = "x".repeat(10_000);
+    private static final int PAGES_IN_BUDGET = 100;
+    private static final Duration SETTLING = Duration.ofSeconds(4);
+
+    private final List<String> loaded = new ArrayList<>();
+    private SimulatedNodes three;
+
+    /** The most bytes that the caches have had in the replicated state. */
+    private long peakBytes;
+
+    @AfterEach
+    void stop() {
+        three.close();
+    }
+
+    private CacheConfig.Builder<String, String> loading(String name) {
+        return CacheConfig.builder(name).loader(key -> {
+            loaded.add(key);
+            return key.startsWith("missing") ? null : PAGE;
+        });
+    }
+
+    private CoherentCache<String, String> open(int node, CacheConfig.Builder<String, String> config) {
+        return three.call(node, () -> {
+            CoherentCache<String, String> cache = three.node(node).cache(config.build());
+            cache.whenOpen().get();
+            return cache;
+        });
+    }
+
+    private StateUse state(int node) {
+        return three.node(node).cluster().status().state();
+    }
+
+    private CacheUse use(int node, String cache) {
+        return state(node).caches().stream()
+                .filter(use -> use.name().equals(cache))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Takes steps as fast as a node can, and watches the state's size meanwhile. */
+    private void repeat(int node, int count, IntConsumer step) {
+        CompletableFuture<Boolean> end = three.begin(node, () -> {
+            IntStream.range(0, count).forEach(step);
+            return true;
+        });
+        three.until(() -> {
+            peakBytes = Math.max(peakBytes, state(0).contents().caches());
+            return end.isDone();
+        });
+        three.await(end);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"REPLICATED, false", "REPLICATED, true", "EXTERNAL, false"})
+    void loadedValuesTakeHalfOfTheBudgetAndOldOnesLeaveForNewOnes(Memory memory, boolean isClient) {
+        three = new SimulatedNodes(memory);
+        int node = isClient ? three.addClient() : 1;
+        CoherentCache<String, String> pages = open(node, loading("pages").maxEntries(10));
+        three.run(node, () -> pages.put("data", "kept"));
+        int count = 3 * PAGES_IN_BUDGET / 2;
+        repeat(node, count, i -> pages.get("page-" + i));
+        three.pass(SETTLING);
+        CacheUse use = use(node, "pages");
+        assertTrue(Math.max(peakBytes, use.bytes()) <= BUDGET_BYTES / 2, () -> peakBytes + " at most, then " + use);
+        assertTrue(use.loadedBytes() > BUDGET_BYTES / 4, use::toString);
+        assertEquals(count + 1, use.entries() + use.evictions(), "every value was stored");
+
+        loaded.clear();
+        repeat(node, 20, i -> pages.get("page-" + (count - 1 - i)));
+        assertEquals(Optional.of("kept"), three.call(node, () -> pages.get("data")));
+        three.run(node, () -> pages.get("page-0"));
+        assertEquals(List.of("page-0"), loaded);
+    }
+
+    @Test
+    void loadedValuesGiveWayToMessages() {
+        three = new SimulatedNodes(Memory.REPLICATED);
+        CoherentCache<String, String> pages = open(0, loading("pages"));
+        repeat(0, PAGES_IN_BUDGET, i -> pages.get("page-" + i));
+        repeat(1, 85, i -> three.node(1).queue("orders", Codec.utf8()).send(PAGE));
+        three.pass(SETTLING);
+        assertEquals(0, use(2, "pages").entries());
+        assertEquals(Optional.of(PAGE), three.call(0, () -> pages.get("page-0")), "returned, and not kept");
+        assertThrows(
+                StateFullException.class,
+                () -> three.run(
+                        0,
+                        () -> pages.putAsync("own", PAGE, PutOptions.DEFAULT.asLoaded(), CallOptions.DEFAULT)
+                                .join()));
+    }
+
+    @Test
+    void loadedValuesGiveWayToPutsAndAnUpdateMakesOneData() {
+        three = new SimulatedNodes(Memory.REPLICATED);
+        CoherentCache<String, String> pages = open(0, loading("pages"));
+        three.run(0, () -> {
+            pages.get("updated");
+            pages.merge("updated", "!", (old, more) -> more);
+            pages.putAsync("own", "loaded by hand", PutOptions.DEFAULT.asLoaded(), CallOptions.DEFAULT)
+                    .join();
+        });
+        repeat(0, PAGES_IN_BUDGET, i -> pages.get("page-" + i));
+        CoherentCache<String, String> stock = open(1, CacheConfig.builder("stock"));
+        repeat(1, 85, i -> stock.put("item-" + i, PAGE));
+        three.pass(SETTLING);
+        assertEquals(
+                List.of(85L, 0L),
+                List.of(use(2, "stock").entries(), use(2, "stock").evictions()));
+        assertEquals(1, use(2, "pages").entries());
+        assertEquals(Optional.of("!"), three.call(0, () -> pages.get("updated")));
+    }
+
+    @Test
+    void aCacheCanKeepAllThatItLoads() {
+        three = new SimulatedNodes(Memory.REPLICATED);
+        int client = three.addClient();
+        CoherentCache<String, String> kept = open(client, loading("kept").keepLoaded(true));
+        CoherentCache<String, String> pages = open(0, loading("pages"));
+        repeat(client, 60, i -> kept.get("page-" + i));
+        repeat(0, PAGES_IN_BUDGET, i -> pages.get("page-" + i));
+        three.pass(SETTLING);
+        assertEquals(60, use(1, "kept").entries());
+        assertTrue(use(1, "pages").evictions() > 0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"REPLICATED, false", "REPLICATED, true", "EXTERNAL, true"})
+    void aBoundedCacheDropsItsOldestEntriesAndRefusesNoWrite(Memory memory, boolean isClient) {
+        three = new SimulatedNodes(memory);
+        int node = isClient ? three.addClient() : 2;
+        CoherentCache<String, String> pages =
+                open(node, CacheConfig.builder("pages").maxStoredBytes(110_000));
+        CoherentCache<String, String> withoutOption = open(0, CacheConfig.builder("pages"));
+        long first = three.call(node, () -> pages.put("first", PAGE));
+        three.run(0, () -> withoutOption.get("first"));
+        three.pass(SETTLING);
+        Map<String, String> many =
+                IntStream.range(0, 2 * PAGES_IN_BUDGET).boxed().collect(Collectors.toMap(i -> "page-" + i, i -> PAGE));
+        repeat(node, 1, once -> assertEquals(Map.of(), pages.putAll(many).failures()));
+        three.pass(SETTLING);
+        repeat(node, 3, i -> pages.put("last-" + i, PAGE));
+        three.pass(SETTLING);
+
+        CacheUse use = use(1, "pages");
+        assertTrue(
+                use.bytes() > 80_000 && use.bytes() <= 110_000 && peakBytes < 250_000,
+                () -> peakBytes + " at most, then " + use);
+        assertEquals(Optional.empty(), three.call(0, () -> withoutOption.getIfLocal("first")));
+        assertEquals(Optional.of(PAGE), three.call(0, () -> withoutOption.get("last-0")));
+        assertTrue(three.call(0, () -> withoutOption.put("first", "again")) > first);
+    }
+
+    @Test
+    void theClusterKeepsABoundUntilANodeLiftsItOrTheCacheIsDestroyed() {
+        three = new SimulatedNodes(Memory.REPLICATED);
+        CoherentCache<String, String> bounded =
+                open(0, CacheConfig.builder("pages").maxStoredBytes(50_000));
+        three.run(0, bounded::invalidateAll);
+        three.pass(SETTLING);
+        assertEquals(50_000, use(2, "pages").maxStoredBytes());
+        CoherentCache<String, String> lifted =
+                open(1, CacheConfig.builder("pages").maxStoredBytes(Long.MAX_VALUE));
+        repeat(0, 10, i -> bounded.put("page-" + i, PAGE));
+        three.pass(SETTLING);
+        assertEquals(10, use(2, "pages").entries());
+
+        three.run(1, lifted::destroy);
+        open(2, CacheConfig.builder("pages"));
+        three.run(0, () -> bounded.put("page", PAGE));
+        three.pass(SETTLING);
+        assertEquals(50_000, use(2, "pages").maxStoredBytes(), "the node with the bound has set it again");
+    }
+
+    @Test
+    void aBoundNeedsFeatureLevelThree() {
+        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V2));
+        CacheConfig<String, String> config =
+                CacheConfig.builder("pages").maxStoredBytes(50_000).build();
+        BadRequestException refused = assertThrows(
+                BadRequestException.class,
+                () -> three.run(0, () -> three.node(0).cache(config).put("page", PAGE)));
+        assertTrue(refused.getMessage().contains("maxStoredBytes needs the feature level 3"), refused::getMessage);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void entriesThatAMemberReadsAreSpared(Memory memory) {
+        three = new SimulatedNodes(memory);
+        CoherentCache<String, String> pages =
+                open(0, CacheConfig.builder("pages").maxStoredBytes(200_000));
+        CoherentCache<String, String> reader = open(1, CacheConfig.builder("pages"));
+        three.run(0, () -> pages.putAll(Map.of("hot", PAGE, "cold", PAGE)));
+        for (int i = 0; i < 60; i++) {
+            String key = "page-" + i;
+            three.run(0, () -> pages.put(key, PAGE));
+            assertTrue(three.call(1, () -> reader.get("hot")).isPresent(), key);
+            three.pass(Duration.ofMillis(100));
+        }
+        assertFalse(three.call(1, () -> reader.get("cold")).isPresent());
+    }
+
+    /** Tombstones, clients' marks and the notes of loads are as large as these values, and would stay for a minute. */
+    @ParameterizedTest
+    @CsvSource({"REPLICATED, put", "REPLICATED, missing", "EXTERNAL, put"})
+    void memoryStaysLevelUnderAStreamOfSmallEntries(Memory memory, String kind) {
+        three = new SimulatedNodes(memory);
+        int client = three.addClient();
+        CoherentCache<String, String> cache = open(client, loading("small").maxStoredBytes(20_000));
+        Duration began = three.now();
+        repeat(client, 20, batch -> {
+            List<String> keys = IntStream.range(0, 100)
+                    .mapToObj(i -> kind + batch + "-" + i)
+                    .toList();
+            assertEquals(
+                    Map.of(),
+                    kind.equals("put")
+                            ? cache.putAll(keys.stream().collect(Collectors.toMap(key -> key, key -> "v")))
+                                    .failures()
+                            : cache.getAll(keys).failures());
+        });
+        three.pass(SETTLING);
+        assertTrue(three.now().minus(began).toSeconds() < 50, "no minute has passed");
+        assertTrue(peakBytes < BUDGET_BYTES / 3, () -> peakBytes + " bytes at most");
+        int keys = memory == Memory.EXTERNAL ? three.storedKeys().size() : 0;
+        assertTrue(keys < 100 && state(0).contents().caches() < 40_000, () -> keys + " keys, " + state(0));
+    }
+
+    @Test
+    void evictionGoesOnWhenAnyMemberDies() {
+        three = new SimulatedNodes(Memory.REPLICATED);
+        for (int lost = 0; lost < 3; lost++) {
+            int node = (lost + 1) % 3;
+            String prefix = lost + "-";
+            CoherentCache<String, String> pages =
+                    open(node, CacheConfig.builder("pages").maxStoredBytes(50_000));
+            repeat(node, 10, i -> pages.put(prefix + i, PAGE));
+            three.machine(lost).crash(true);
+            three.pass(SETTLING.multipliedBy(2));
+            assertEquals(4, use(node, "pages").entries());
+            assertEquals(
+                    4,
+                    three.call(
+                            node,
+                            () -> IntStream.range(0, 10)
+                                    .mapToObj(i -> pages.getEntry(prefix + i).map(CacheEntry::version))
+                                    .filter(Optional::isPresent)
+                                    .count()));
+            three.machine(lost).start();
+            three.awaitReady();
+        }
+    }
+}
