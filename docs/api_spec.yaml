@@ -2688,6 +2688,22 @@ components:
             ticks: {type: integer, minimum: 0, description: The last ticks of scheduled jobs.}
         largest_queues: {$ref: '#/components/schemas/LargestNames'}
         largest_caches: {$ref: '#/components/schemas/LargestNames'}
+        caches:
+          type: array
+          description: The size of each cache in the whole cluster, also in Redis; the largest first. Empty below feature level 3.
+          maxItems: 1024
+          items:
+            type: object
+            additionalProperties: false
+            required: [name, entries, bytes, loaded_bytes, keeps_loaded, evictions]
+            properties:
+              name: {type: string, description: Empty for the cache of this API.}
+              entries: {type: integer, minimum: 0}
+              bytes: {type: integer, minimum: 0, description: 'Keys and values, and about 220 bytes for each entry.'}
+              loaded_bytes: {type: integer, minimum: 0, description: The room that its loaded values take.}
+              keeps_loaded: {type: boolean, description: Whether its loaded values stay as those that were put do.}
+              evictions: {type: integer, minimum: 0, description: Entries that the cluster has evicted. Without Redis each member counts from its own start.}
+              max_stored_bytes: {type: integer, minimum: 0, description: Its bound; missing without one.}
         forgotten_early:
           type: integer
           minimum: 0

@@ -2,6 +2,7 @@ package io.sinkron.examples.api;
 
 import io.sinkron.CallOptions;
 import io.sinkron.NodeId;
+import io.sinkron.cluster.CacheUse;
 import io.sinkron.cluster.ClusterMember;
 import io.sinkron.cluster.ClusterMember.Part;
 import io.sinkron.cluster.ClusterService;
@@ -62,6 +63,7 @@ final class ClusterRoutes {
                 .object("state", out -> {
                     state(out, status.state());
                     contents(out, status.state().contents());
+                    out.objects("caches", status.state().caches(), ClusterRoutes::cache);
                 })
                 .objects("members", cluster.members(), (out, member) -> member(out, member, status))
                 .objects(
@@ -87,6 +89,18 @@ final class ClusterRoutes {
                 .objects("largest_queues", contents.largestQueues(), ClusterRoutes::named)
                 .objects("largest_caches", contents.largestCaches(), ClusterRoutes::named)
                 .integer("forgotten_early", contents.forgottenEarly());
+    }
+
+    private static void cache(JsonWriter out, CacheUse cache) {
+        out.text("name", cache.name())
+                .integer("entries", cache.entries())
+                .integer("bytes", cache.bytes())
+                .integer("loaded_bytes", cache.loadedBytes())
+                .flag("keeps_loaded", cache.keepsLoaded())
+                .integer("evictions", cache.evictions());
+        if (cache.maxStoredBytes() != Long.MAX_VALUE) {
+            out.integer("max_stored_bytes", cache.maxStoredBytes());
+        }
     }
 
     private static void named(JsonWriter out, StateContents.Named named) {

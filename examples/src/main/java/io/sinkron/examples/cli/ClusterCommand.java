@@ -41,7 +41,8 @@ final class ClusterCommand {
 
         @Option(
                 names = "--contents",
-                description = "Also prints what the replicated state holds, as it does when that is full.")
+                description =
+                        "Also prints what the replicated state holds, as it does when that is full, and each cache's size.")
         private boolean withState;
 
         @Override
@@ -86,6 +87,25 @@ final class ClusterCommand {
             if (state.has("by_kind") && (withState || state.path("full").asBoolean())) {
                 streams.out().println("The state holds " + contents(state).describe());
             }
+            if (withState) {
+                state.path("caches").forEach(this::printCache);
+            }
+        }
+
+        /** The name is printed as a JSON string, which keeps control characters from the terminal. */
+        private void printCache(JsonNode cache) {
+            streams.out()
+                    .printf(
+                            Locale.ROOT,
+                            "cache=%s entries=%d bytes=%d%s loaded=%d evictions=%d%n",
+                            cache.path("name"),
+                            cache.path("entries").asLong(),
+                            cache.path("bytes").asLong(),
+                            cache.has("max_stored_bytes")
+                                    ? "/" + cache.path("max_stored_bytes").asLong()
+                                    : "",
+                            cache.path("loaded_bytes").asLong(),
+                            cache.path("evictions").asLong());
         }
 
         private static StateContents contents(JsonNode state) {

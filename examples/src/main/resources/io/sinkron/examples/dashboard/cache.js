@@ -1,7 +1,7 @@
-// Which node has a copy of which key, and in what state (MESI).
+// The size of each cache, and which node has a copy of which key in what state (MESI).
 
 import { get, post, remove, segment } from './api.js';
-import { h, show, number, count, shortened } from './dom.js';
+import { h, show, bytes, number, count, shortened } from './dom.js';
 
 const STATES = {
   M: ['Modified', 'written here; main memory may be older'],
@@ -42,6 +42,19 @@ function rates(stats) {
   ];
 }
 
+/** The caches in main memory, the largest first. */
+function stored(caches) {
+  const figure = text => h('td', { class: 'number' }, text);
+  return caches.length > 0 && [
+    h('h2', {}, 'In the whole cluster'),
+    h('div', { class: 'scroll' }, h('table', {},
+      h('thead', {}, h('tr', {}, h('th', {}, 'Cache'), ['Entries', 'Size', 'Bound', 'Loaded', 'Evictions'].map(name => h('th', { class: 'number' }, name)))),
+      h('tbody', {}, caches.map(cache => h('tr', { 'data-key': `/${cache.name}` },
+        h('td', { class: 'text', title: cache.name }, shortened(cache.name, 40) || 'The unnamed cache'),
+        figure(number(cache.entries)), figure(bytes(cache.bytes)), figure(cache.max_stored_bytes ? bytes(cache.max_stored_bytes) : 'none'),
+        figure(`${bytes(cache.loaded_bytes)}${cache.keeps_loaded ? ', kept' : ''}`), figure(number(cache.evictions)))))))];
+}
+
 /** Joins the lines of all nodes: one row a key, with each node's state. */
 function rows(nodes, answers, asked) {
   const all = new Map(asked.map(row => [`/${row.key}`, { key: row.key, states: row.states }]));
@@ -70,6 +83,7 @@ async function refresh() {
     const asked = await Promise.all([...pinned].map(key => get(`cache-states/${segment(key)}`).catch(() => null)));
     const own = answers[nodes.indexOf(status.node)];
     show(box.querySelector('.tiles'), rates(own.stats));
+    show(box.querySelector('.stored'), stored(status.state.caches ?? []));
     show(box.querySelector('.headline'), h('h1', {}, `${count(own.size, 'line')} at ${status.node}`), h('p', { class: 'faint' }, `There is room for ${number(own.capacity)}. The numbers are those of ${status.node}, the copies those of all ${closed.size ? 'servers' : 'members'}.`));
     const shown = rows(nodes, answers, asked.filter(Boolean));
     show(box.querySelector('thead'), h('tr', {}, h('th', {}, 'Key'), nodes.map(node => h('th', { class: 'mesi' }, node))));
@@ -126,7 +140,8 @@ export default {
         h('div', { class: 'scroll' }, h('table', { class: 'grid' }, h('thead'), h('tbody'))),
         h('p', { class: 'empty faint', hidden: true }, 'No node has a copy of anything. Put a key above, or read one.'),
         h('div', { class: 'buttons' }, h('button', { class: 'small first', onclick: () => { after = ''; refresh(); } }, 'First'), h('button', { class: 'small next' }, 'Next'))),
-      h('dl', { class: 'legend' }, Object.entries(STATES).map(([letter, [name, meaning]]) => h('div', {}, h('span', { class: `state ${letter}` }, letter), ` ${name}: ${meaning}`))));
+      h('dl', { class: 'legend' }, Object.entries(STATES).map(([letter, [name, meaning]]) => h('div', {}, h('span', { class: `state ${letter}` }, letter), ` ${name}: ${meaning}`))),
+      h('section', { class: 'stored' }));
     main.append(box);
   },
   refresh,

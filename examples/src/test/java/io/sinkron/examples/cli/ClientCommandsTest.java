@@ -22,6 +22,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** The client commands against a node. */
 @Tag("slow")
@@ -153,6 +154,15 @@ class ClientCommandsTest {
         assertEquals(0, run("queue", "send", "largest", "x".repeat(90_000)));
         assertEquals(0, run("cluster", "status", "--contents"));
         assertTrue(out.contains("The state holds messages ") && out.contains("largest: queue 'largest' "), out);
+    }
+
+    @Test
+    @Timeout(60)
+    void theStatusTellsTheSizeOfEachCache() {
+        assertEquals(0, run("cache", "put", "counted", "value"));
+        do {
+            assertEquals(0, run("cluster", "status", "--contents"));
+        } while (!out.matches("(?s).*\\Rcache=\"\" entries=[1-9]\\d* bytes=[1-9]\\d* loaded=0 evictions=0\\R.*"));
     }
 
     @Test
