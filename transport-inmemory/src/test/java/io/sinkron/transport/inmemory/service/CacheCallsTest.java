@@ -4,6 +4,7 @@ import static io.sinkron.CallOptions.DEFAULT;
 import static io.sinkron.transport.inmemory.service.InterceptedNode.UNAVAILABLE;
 import static io.sinkron.transport.inmemory.service.InterceptedNode.assertAbout;
 import static io.sinkron.transport.inmemory.service.InterceptedNode.assertGaps;
+import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -591,5 +592,34 @@ class CacheCallsTest {
                 .forEach(put -> node.tell(new NodeEvent.KeyChanged(put.key(), 1, CacheEvent.ChangeKind.CREATED)));
         node.pass(100);
         assertEquals(List.of(new CacheEvent.Changed<>("new", 1, CacheEvent.ChangeKind.CREATED)), events);
+    }
+
+    @Test
+    void anOldEntryIsRefreshedOnceAtATimeAndAfterAFailureASecondLater() {
+        List<Long> loads = new ArrayList<>();
+        CoherentCache<String, String> cache = open(options -> options.timeToLive(ofMinutes(1)).refreshAfter(ofSeconds(2)).loader(key -> {
+            loads.add(node.millis());
+            node.pass(100);
+            return List.of("first", "", "third").get(loads.size() == 2 ? -1 : loads.size() - 1);
+        }));
+        node.until(() -> cache.get("k").equals(Optional.of("third")));
+        assertGaps(loads, 2_100, 1_100);
+        assertEquals(List.of(3L, 1L), List.of(cache.statistics().loads(), cache.statistics().loadFailures()));
+    }
+
+    @Test
+    void aRefreshRemovesWhatTheStoreLacksAndGivesWayToAPut() {
+        CoherentCache<String, String> cache = open(options -> options.timeToLive(ofMinutes(1)).refreshAfter(ofSeconds(2)).loader(key -> {
+            node.pass(100);
+            return stored.isEmpty() ? "first" : null;
+        }));
+        cache.getAll(List.of("gone", "put"));
+        stored.add("emptied");
+        node.pass(2_500);
+        cache.getAll(List.of("gone", "put"));
+        cache.put("put", "later");
+        node.pass(500);
+        assertEquals(Optional.empty(), cache.getIfLocal("gone"));
+        assertEquals(Optional.of("later"), cache.get("put"));
     }
 }

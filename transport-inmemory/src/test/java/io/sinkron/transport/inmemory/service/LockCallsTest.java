@@ -1,7 +1,9 @@
 package io.sinkron.transport.inmemory.service;
 
 import static io.sinkron.CallOptions.DEFAULT;
+import static io.sinkron.transport.inmemory.service.InterceptedNode.UNAVAILABLE;
 import static io.sinkron.transport.inmemory.service.InterceptedNode.assertAbout;
+import static io.sinkron.transport.inmemory.service.InterceptedNode.assertGaps;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -11,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.BadRequestException;
 import io.sinkron.IdempotencyMismatchException;
+import io.sinkron.IndeterminateException;
 import io.sinkron.Refusal;
 import io.sinkron.UnavailableException;
 import io.sinkron.lock.ClientSessions;
@@ -24,12 +27,14 @@ import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockService;
 import io.sinkron.lock.LockSession;
 import io.sinkron.lock.LockTimeoutException;
+import io.sinkron.lock.NotHolderException;
 import io.sinkron.lock.SessionExpiredException;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.lock.LockCommand.Acquire;
 import io.sinkron.machine.lock.LockCommand.AcquireAll;
 import io.sinkron.node.Call;
+import io.sinkron.transport.inmemory.service.InterceptedNode.Rule;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -258,5 +263,26 @@ class LockCallsTest {
             node.pass(2_000);
             assertEquals(round, node.warnings("has died without unlocking"));
         }
+    }
+
+    @Test
+    void aFinishedTickIsRepeatedWhileItsLockIsHeld() {
+        Rule outage = node.answer(LockCommand.FinishTick.class, UNAVAILABLE);
+        LockRequest job = LockRequest.exclusive("job");
+        assertAbout(5_000, node.millisOf(() -> assertThrows(IndeterminateException.class, () -> locks.runUntilDone(job, 1, lock -> {}))));
+        assertGaps(node.times(LockCommand.FinishTick.class).subList(0, 3), 200, 200);
+        outage.end();
+        locks.lock(job.owner("next").maxWait(ofSeconds(1))).close();
+        assertFalse(locks.runUntilDone(job, 1, lock -> {}));
+    }
+
+    @Test
+    void aTickWhoseLockIsLostIsUnknownOnlyAfterAnUnansweredAttempt() {
+        LockRequest job = LockRequest.exclusive("job");
+        node.answer(LockCommand.FinishTick.class, new LockAnswer.SessionExpired("any")).once();
+        assertThrows(NotHolderException.class, () -> locks.runUntilDone(job, 1, lock -> {}));
+        node.loseAnswers(LockCommand.FinishTick.class).once();
+        node.during(LockCommand.FinishTick.class, () -> administration.forceRelease("job"));
+        assertAbout(200, node.millisOf(() -> assertThrows(IndeterminateException.class, () -> locks.runUntilDone(job, 1, lock -> {}))));
     }
 }

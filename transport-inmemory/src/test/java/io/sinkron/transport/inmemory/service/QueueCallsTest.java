@@ -19,6 +19,7 @@ import io.sinkron.IdempotencyMismatchException;
 import io.sinkron.IndeterminateException;
 import io.sinkron.Refusal;
 import io.sinkron.UnavailableException;
+import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.queue.QueueReply;
 import io.sinkron.machine.queue.QueueRequest.Dequeue;
 import io.sinkron.node.Call;
@@ -33,6 +34,7 @@ import io.sinkron.queue.QueueService;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueInfo;
+import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueOp.Ack;
 import io.sinkron.spi.QueueOp.Nack;
 import io.sinkron.transport.inmemory.service.InterceptedNode.Rule;
@@ -45,6 +47,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What each call of the queue service passes on to the node, and what it makes of the answer. */
 @Tag("slow")
@@ -207,5 +211,25 @@ class QueueCallsTest {
         assertEquals("codec-failed", refusal.code());
         assertTrue(
                 refusal.detail().contains("'" + Codec.longs().id() + "' of the queue 'q' failed on the message " + id));
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {CacheRequest.Update.class, QueueOp.Reschedule.class})
+    void aLatestSendThatCannotReplaceStillSendsAndWarns(Class<?> failing) {
+        queue.sendLatest("k", "first", ofSeconds(5));
+        node.answer(failing, UNAVAILABLE);
+        String id = queue.sendLatest("k", "second", ofSeconds(5));
+        assertAbout(failing == CacheRequest.Update.class ? 2_500 : 5_000, node.timeoutMillis(CacheRequest.Update.class));
+        assertEquals(1, node.warnings("could not replace"));
+        assertEquals(id, queue.peek(MessageState.DELAYED, "", 5).messages().get(1).id());
+    }
+
+    @Test
+    void aConfigurationNamesTheSettingsThatItRemoves() {
+        queue.configure(QueueSettings.defaults().maxLength(9).maxDeliveries(2).deadLetterQueue("dead"));
+        assertEquals(0, node.warnings(""));
+        queue.configure(QueueSettings.defaults().maxLength(8));
+        node.pass(100);
+        assertEquals(1, node.warnings("has removed deadLetterQueue=dead, maxDeliveries=2;"));
     }
 }
