@@ -126,6 +126,7 @@ class MemberLinkTest {
                 with(with(ALONE, "isServing", false), "leader", ALONE.leader().filter(leader -> hasLeader));
         member.welcome(ALONE).send(idle);
         assertFalse(member.isReady());
+        assertEquals(List.of("member n1" + reason.substring(2)), member.client.reasonsWithoutMember());
         member.pass(900);
         member.send(ALONE);
         assertTrue(member.isReady());
@@ -149,6 +150,7 @@ class MemberLinkTest {
         member.pass(999);
         assertTrue(member.isReady());
         member.pass(1);
+        assertTrue(member.client.reasonsWithoutMember().get(0).startsWith("this client has no member"));
         assertFalse(member.isReady());
     }
 

@@ -22,6 +22,10 @@ class ClockGapLimitsTest {
             ahead.add(gap.aheadMillis());
         }
         assertEquals(List.of(0L, 5_001L, 60_000L, 120_000L, 180_000L, 10_000L, 0L), ahead);
-        assertEquals(List.of("2 min behind", "1440 min ahead of"), warnings.stream().map(text -> text.replaceAll("finds the cluster's time | its wall.*", "")).toList());
+        assertEquals(
+                List.of("2 min behind", "1440 min ahead of"),
+                warnings.stream()
+                        .map(text -> text.replaceAll("finds the cluster's time | its wall.*", ""))
+                        .toList());
     }
 }

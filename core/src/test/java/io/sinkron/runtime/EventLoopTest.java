@@ -257,4 +257,16 @@ class EventLoopTest {
             return released.get();
         });
     }
+
+    @Test
+    void aStartThatFailsClosesTheTransportAndReleasesThePlatform() throws Exception {
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        platform.after(Long.MAX_VALUE / 2, () -> released.complete(null));
+        hooks.put("start", () -> {
+            throw new IllegalStateException("expected by the test");
+        });
+        assertThrows(IllegalStateException.class, () -> start(SELF));
+        assertTrue(told.containsKey("close"));
+        released.get();
+    }
 }

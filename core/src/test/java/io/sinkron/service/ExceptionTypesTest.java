@@ -33,21 +33,25 @@ class ExceptionTypesTest {
     void eachRefusalHasItsException() {
         BadRequestException bad = new BadRequestException(new Refusal.BadRequest("value", "too long"));
         Map.<Refusal, Class<?>>ofEntries(
-                Map.entry(new LockAnswer.Deadlock("a", List.of()), DeadlockException.class),
-                Map.entry(new LockAnswer.TooMany("locks", 1), UnavailableException.class),
-                Map.entry(new LockAnswer.NotHolder("a", new LockOwner("s", "o"), 1), NotHolderException.class),
-                Map.entry(new LockAnswer.WaitCancelled("a"), CancelledException.class),
-                Map.entry(new LockAnswer.TickPast("a", 1), SinkronException.class),
-                Map.entry(new QueueAnswer.NoSuchQueue("q"), NoSuchQueueException.class),
-                Map.entry(new QueueAnswer.QueueFull(1), QueueFullException.class),
-                Map.entry(new QueueAnswer.StateFull(1, ""), QueueFullException.class),
-                Map.entry(new Refusal.StateFull(1), StateFullException.class),
-                Map.entry(new CacheAnswer.VersionMismatch(Bytes.EMPTY, 1), VersionMismatchException.class),
-                Map.entry(new CacheAnswer.ComputeFailed(Bytes.EMPTY, new IllegalStateException()), ComputeFailedException.class),
-                Map.entry(new CacheAnswer.ComputeFailed(Bytes.EMPTY, bad), BadRequestException.class),
-                Map.entry(new ClusterAnswer.ChangeInProgress(""), ChangeInProgressException.class),
-                Map.entry(new ClusterAnswer.NoSuchMember(""), NoSuchMemberException.class))
-                .forEach((refusal, type) -> assertEquals(type, Refusals.exception(refusal).getClass()));
-        assertThrows(IllegalStateException.class, () -> Refusals.expect(new LockAnswer.Done(), LockAnswer.Granted.class));
+                        Map.entry(new LockAnswer.Deadlock("a", List.of()), DeadlockException.class),
+                        Map.entry(new LockAnswer.TooMany("locks", 1), UnavailableException.class),
+                        Map.entry(new LockAnswer.NotHolder("a", new LockOwner("s", "o"), 1), NotHolderException.class),
+                        Map.entry(new LockAnswer.WaitCancelled("a"), CancelledException.class),
+                        Map.entry(new LockAnswer.TickPast("a", 1), SinkronException.class),
+                        Map.entry(new QueueAnswer.NoSuchQueue("q"), NoSuchQueueException.class),
+                        Map.entry(new QueueAnswer.QueueFull(1), QueueFullException.class),
+                        Map.entry(new QueueAnswer.StateFull(1, ""), QueueFullException.class),
+                        Map.entry(new Refusal.StateFull(1), StateFullException.class),
+                        Map.entry(new CacheAnswer.VersionMismatch(Bytes.EMPTY, 1), VersionMismatchException.class),
+                        Map.entry(
+                                new CacheAnswer.ComputeFailed(Bytes.EMPTY, new IllegalStateException()),
+                                ComputeFailedException.class),
+                        Map.entry(new CacheAnswer.ComputeFailed(Bytes.EMPTY, bad), BadRequestException.class),
+                        Map.entry(new ClusterAnswer.ChangeInProgress(""), ChangeInProgressException.class),
+                        Map.entry(new ClusterAnswer.NoSuchMember(""), NoSuchMemberException.class))
+                .forEach((refusal, type) ->
+                        assertEquals(type, Refusals.exception(refusal).getClass()));
+        assertThrows(
+                IllegalStateException.class, () -> Refusals.expect(new LockAnswer.Done(), LockAnswer.Granted.class));
     }
 }

@@ -43,9 +43,14 @@ class CallRelayTest {
 
     private final ClientLoad load = new ClientLoad();
     private final CallRelay relay = new CallRelay(
-            (Host) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {Host.class}, (proxy, method, arguments) -> arguments[0] instanceof Call call
-                    ? made.add(call)
-                    : told.add(method.getName() + " " + ((Long) arguments[0] - made.get(0).id()) + (arguments.length > 1 ? " " + arguments[1] : ""))),
+            (Host) Proxy.newProxyInstance(
+                    getClass().getClassLoader(),
+                    new Class<?>[] {Host.class},
+                    (proxy, method, arguments) -> arguments[0] instanceof Call call
+                            ? made.add(call)
+                            : told.add(method.getName() + " "
+                                    + ((Long) arguments[0] - made.get(0).id())
+                                    + (arguments.length > 1 ? " " + arguments[1] : ""))),
             load);
     private final ServedClient client = client();
 
@@ -63,7 +68,9 @@ class CallRelayTest {
     }
 
     private int untilRefused(ServedClient from, ClientRequest request, int bytes) {
-        return (int) IntStream.range(0, 100_000).takeWhile(i -> request(from, request, bytes)).count();
+        return (int) IntStream.range(0, 100_000)
+                .takeWhile(i -> request(from, request, bytes))
+                .count();
     }
 
     private void answer(Answer answer) {
@@ -72,13 +79,21 @@ class CallRelayTest {
     }
 
     private List<Returned> returned() {
-        return outputs.take().stream().map(effect -> ((NodeEffect.Tell) effect).message()).filter(Returned.class::isInstance).map(Returned.class::cast).toList();
+        return outputs.take().stream()
+                .map(effect -> ((NodeEffect.Tell) effect).message())
+                .filter(Returned.class::isInstance)
+                .map(Returned.class::cast)
+                .toList();
     }
 
     @Test
     void clientsShareTheCallsOfABusyMemberAndKeepAlivesGoOn() {
         load.clients(4);
-        assertEquals(List.of(16_384, 16_384, 4_096), Stream.of(client, client(), client()).map(each -> untilRefused(each, DESCRIBE, 0)).toList());
+        assertEquals(
+                List.of(16_384, 16_384, 4_096),
+                Stream.of(client, client(), client())
+                        .map(each -> untilRefused(each, DESCRIBE, 0))
+                        .toList());
         assertEquals(16_384, untilRefused(client, KEEP_ALIVE, 0));
         assertEquals(0, untilRefused(client(), DESCRIBE, 0));
         assertEquals(12_288, untilRefused(client(), KEEP_ALIVE, 0));
@@ -89,7 +104,11 @@ class CallRelayTest {
     @Test
     void clientsShareTheBytesOfABusyMember() {
         load.clients(2);
-        assertEquals(List.of(32, 32, 16, 16, 0), Stream.of(client, client(), client(), client(), client()).map(each -> untilRefused(each, DESCRIBE, MEBIBYTE)).toList());
+        assertEquals(
+                List.of(32, 32, 16, 16, 0),
+                Stream.of(client, client(), client(), client(), client())
+                        .map(each -> untilRefused(each, DESCRIBE, MEBIBYTE))
+                        .toList());
         assertTrue(request(client, KEEP_ALIVE, 0));
         made.subList(0, 64).forEach(call -> relay.completed(call.id(), ENQUEUED));
         assertEquals(32, untilRefused(client, DESCRIBE, MEBIBYTE));
@@ -109,7 +128,22 @@ class CallRelayTest {
 
     @Test
     void unconfirmedAnswersAreBoundedInNumberAndBytes() {
-        Answer large = new QueueAnswer.Received(List.of(new QueueAnswer.Delivery("id", "r", Bytes.wrap(new byte[8 * MEBIBYTE]), Map.of(), 4, Optional.empty(), 1, 0, 0, 0, false, 0)), 0, false);
+        Answer large = new QueueAnswer.Received(
+                List.of(new QueueAnswer.Delivery(
+                        "id",
+                        "r",
+                        Bytes.wrap(new byte[8 * MEBIBYTE]),
+                        Map.of(),
+                        4,
+                        Optional.empty(),
+                        1,
+                        0,
+                        0,
+                        0,
+                        false,
+                        0)),
+                0,
+                false);
         Collections.nCopies(3, large).forEach(this::answer);
         assertEquals(List.of(new Returned(2, true)), returned());
         Collections.nCopies(2 * ClientLimits.OPEN_CALLS - 1, ENQUEUED).forEach(this::answer);
@@ -120,13 +154,19 @@ class CallRelayTest {
 
     @Test
     void aClientThatMustGoGetsBackWhatAnotherMemberMayDoBetter() {
-        List<Answer> ends = List.of(new Refusal.Unavailable("", 1), new Refusal.OutcomeUnknown(""), new Refusal.Cancelled(), new Refusal.BadRequest("", ""));
+        List<Answer> ends = List.of(
+                new Refusal.Unavailable("", 1),
+                new Refusal.OutcomeUnknown(""),
+                new Refusal.Cancelled(),
+                new Refusal.BadRequest("", ""));
         ends.forEach(end -> request(client, DESCRIBE, 1));
         request(client, new ClientRequest.Transfer(Optional.empty()), 1);
         client.stage = ServedClient.Stage.LEAVING;
         relay.leaving(client);
         IntStream.range(0, ends.size()).forEach(i -> relay.completed(made.get(i).id(), ends.get(i)));
-        assertEquals(List.of(new Returned(4, true), new Returned(0, false), new Returned(1, true), new Returned(2, false)), returned());
+        assertEquals(
+                List.of(new Returned(4, true), new Returned(0, false), new Returned(1, true), new Returned(2, false)),
+                returned());
         assertEquals(List.of("cancel 0", "cancel 1", "cancel 2", "cancel 3"), told);
     }
 }

@@ -597,22 +597,28 @@ class CacheCallsTest {
     @Test
     void anOldEntryIsRefreshedOnceAtATimeAndAfterAFailureASecondLater() {
         List<Long> loads = new ArrayList<>();
-        CoherentCache<String, String> cache = open(options -> options.timeToLive(ofMinutes(1)).refreshAfter(ofSeconds(2)).loader(key -> {
-            loads.add(node.millis());
-            node.pass(100);
-            return List.of("first", "", "third").get(loads.size() == 2 ? -1 : loads.size() - 1);
-        }));
+        CoherentCache<String, String> cache = open(options -> options.timeToLive(ofMinutes(1))
+                .refreshAfter(ofSeconds(2))
+                .loader(key -> {
+                    loads.add(node.millis());
+                    node.pass(100);
+                    return List.of("first", "", "third").get(loads.size() == 2 ? -1 : loads.size() - 1);
+                }));
         node.until(() -> cache.get("k").equals(Optional.of("third")));
         assertGaps(loads, 2_100, 1_100);
-        assertEquals(List.of(3L, 1L), List.of(cache.statistics().loads(), cache.statistics().loadFailures()));
+        assertEquals(
+                List.of(3L, 1L),
+                List.of(cache.statistics().loads(), cache.statistics().loadFailures()));
     }
 
     @Test
     void aRefreshRemovesWhatTheStoreLacksAndGivesWayToAPut() {
-        CoherentCache<String, String> cache = open(options -> options.timeToLive(ofMinutes(1)).refreshAfter(ofSeconds(2)).loader(key -> {
-            node.pass(100);
-            return stored.isEmpty() ? "first" : null;
-        }));
+        CoherentCache<String, String> cache = open(options -> options.timeToLive(ofMinutes(1))
+                .refreshAfter(ofSeconds(2))
+                .loader(key -> {
+                    node.pass(100);
+                    return stored.isEmpty() ? "first" : null;
+                }));
         cache.getAll(List.of("gone", "put"));
         stored.add("emptied");
         node.pass(2_500);
@@ -621,5 +627,18 @@ class CacheCallsTest {
         node.pass(500);
         assertEquals(Optional.empty(), cache.getIfLocal("gone"));
         assertEquals(Optional.of("later"), cache.get("put"));
+    }
+
+    @Test
+    void eventsThatTheNodesBufferLosesAreMissedByTheListener() {
+        List<CacheEvent<String>> events = new ArrayList<>();
+        Subscription subscription = open().listen(events::add);
+        node.pass(100);
+        node.loseEvents(3);
+        node.tell(new NodeEvent.LeaseGained());
+        node.tell(new NodeEvent.LeaseGained());
+        node.pass(100);
+        assertEquals(List.of(new CacheEvent.Missed<>(3)), events);
+        assertEquals(3, subscription.lost());
     }
 }

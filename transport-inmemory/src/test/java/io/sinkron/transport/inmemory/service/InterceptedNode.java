@@ -15,6 +15,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.sinkron.Answer;
 import io.sinkron.Refusal;
 import io.sinkron.Sinkron;
+import io.sinkron.Subscription;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.common.Command;
 import io.sinkron.machine.cache.CacheRequest;
@@ -80,6 +81,7 @@ final class InterceptedNode implements InvocationInterceptor {
     private final List<Consumer<NodeEvent>> listeners = new ArrayList<>();
     private Consumer<NodeEffect.Loss> losses;
     private boolean areLossesTold = true;
+    private long lostEvents;
     private long suspendedNanos;
 
     private record Made(Call call, Object subject, long millis) {}
@@ -93,14 +95,14 @@ final class InterceptedNode implements InvocationInterceptor {
                     real.onLoss(loss ->
                             Optional.of(loss).filter(told -> areLossesTold).ifPresent(losses));
                 }
+                case "subscribe" -> {
+                    return subscribe(cast(arguments[0]));
+                }
                 default -> {
                     if (method.getName().equals("cancel")) {
                         made.stream()
                                 .filter(each -> arguments[0].equals(each.call.id()))
                                 .forEach(each -> cancelled.add(each.subject));
-                    }
-                    if (method.getName().equals("subscribe")) {
-                        listeners.add(cast(arguments[0]));
                     }
                     return method.invoke(real, arguments);
                 }
@@ -230,6 +232,27 @@ final class InterceptedNode implements InvocationInterceptor {
     /** Reports a loss that the node hasn't found. */
     void tell(NodeEffect.Loss loss) {
         losses.accept(loss);
+    }
+
+    private Subscription subscribe(Consumer<NodeEvent> listener) {
+        listeners.add(listener);
+        Subscription subscription = real.subscribe(listener);
+        return new Subscription() {
+            @Override
+            public long lost() {
+                return subscription.lost() + lostEvents;
+            }
+
+            @Override
+            public void close() {
+                subscription.close();
+            }
+        };
+    }
+
+    /** Counts events as lost for each listener, as if its buffer were full. */
+    void loseEvents(long count) {
+        lostEvents += count;
     }
 
     /** Gives the node's listeners an event that the node hasn't published. */

@@ -269,7 +269,10 @@ class LockCallsTest {
     void aFinishedTickIsRepeatedWhileItsLockIsHeld() {
         Rule outage = node.answer(LockCommand.FinishTick.class, UNAVAILABLE);
         LockRequest job = LockRequest.exclusive("job");
-        assertAbout(5_000, node.millisOf(() -> assertThrows(IndeterminateException.class, () -> locks.runUntilDone(job, 1, lock -> {}))));
+        assertAbout(
+                5_000,
+                node.millisOf(() ->
+                        assertThrows(IndeterminateException.class, () -> locks.runUntilDone(job, 1, lock -> {}))));
         assertGaps(node.times(LockCommand.FinishTick.class).subList(0, 3), 200, 200);
         outage.end();
         locks.lock(job.owner("next").maxWait(ofSeconds(1))).close();
@@ -279,10 +282,14 @@ class LockCallsTest {
     @Test
     void aTickWhoseLockIsLostIsUnknownOnlyAfterAnUnansweredAttempt() {
         LockRequest job = LockRequest.exclusive("job");
-        node.answer(LockCommand.FinishTick.class, new LockAnswer.SessionExpired("any")).once();
+        node.answer(LockCommand.FinishTick.class, new LockAnswer.SessionExpired("any"))
+                .once();
         assertThrows(NotHolderException.class, () -> locks.runUntilDone(job, 1, lock -> {}));
         node.loseAnswers(LockCommand.FinishTick.class).once();
         node.during(LockCommand.FinishTick.class, () -> administration.forceRelease("job"));
-        assertAbout(200, node.millisOf(() -> assertThrows(IndeterminateException.class, () -> locks.runUntilDone(job, 1, lock -> {}))));
+        assertAbout(
+                200,
+                node.millisOf(() ->
+                        assertThrows(IndeterminateException.class, () -> locks.runUntilDone(job, 1, lock -> {}))));
     }
 }

@@ -219,9 +219,11 @@ class QueueCallsTest {
         queue.sendLatest("k", "first", ofSeconds(5));
         node.answer(failing, UNAVAILABLE);
         String id = queue.sendLatest("k", "second", ofSeconds(5));
-        assertAbout(failing == CacheRequest.Update.class ? 2_500 : 5_000, node.timeoutMillis(CacheRequest.Update.class));
+        assertAbout(
+                failing == CacheRequest.Update.class ? 2_500 : 5_000, node.timeoutMillis(CacheRequest.Update.class));
         assertEquals(1, node.warnings("could not replace"));
-        assertEquals(id, queue.peek(MessageState.DELAYED, "", 5).messages().get(1).id());
+        assertEquals(
+                id, queue.peek(MessageState.DELAYED, "", 5).messages().get(1).id());
     }
 
     @Test
