@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
@@ -145,6 +146,7 @@ class NodeLogTest {
     }
 
     @Test
+    @Tag("slow")
     void forcedLocksChangedSettingsAndExpiredHoldersLeaveALineEach() throws Exception {
         try (Sinkron node = Sinkron.inMemory()) {
             ClientSessions clients = node.locks().clientSessions();

@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.cache.Cache;
@@ -208,6 +209,7 @@ class CachesTest {
     }
 
     @Test
+    @Tag("slow")
     void overlappingAndFailedLoadsDontKeepAKeyFromBeingCached() {
         assertThrows(AssertionError.class, () -> first.find(id, hit()));
         assertNull(cache("products").get(id));

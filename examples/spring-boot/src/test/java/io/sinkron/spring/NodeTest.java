@@ -151,6 +151,7 @@ class NodeTest {
     }
 
     @Test
+    @Tag("slow")
     void theSamePropertiesStartAMemberAndAClient(@TempDir Path data) throws IOException {
         String address = "127.0.0.1:" + FreePorts.next();
         String members = "members=a=" + address;
@@ -233,6 +234,7 @@ class NodeTest {
     }
 
     @Test
+    @Tag("slow")
     void listenersStopFirstThenBeansThenTheNodeAndARestartFindsNothingLeft(@TempDir Path data) throws Exception {
         SinkronCustomizer customizer = builder -> builder.node("custom");
         LeftThreads.assertNone(() -> {

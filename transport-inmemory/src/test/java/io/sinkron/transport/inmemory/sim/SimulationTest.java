@@ -191,6 +191,7 @@ class SimulationTest {
 
     @Test
     @DisabledIfSystemProperty(named = "sinkron.seed", matches = ".*", disabledReason = "one seed alone is replayed")
+    @Tag("slow")
     void aClusterWithoutFaultsServesAllClientsAtOnce() {
         SimulationReport report = Simulation.builder()
                 .seed(1)
