@@ -44,12 +44,13 @@ class MutationTest {
             "io.sinkron.service.*", "io.sinkron.runtime.*", "io.sinkron.node.client.*", "io.sinkron.node.relay.*");
 
     /** The tests of core and of this module, without those that run none of that code, and the simulations of many seeds. */
-    private static final String TESTS = "io\\.sinkron\\.(?!machine|wal|wire|spi|Architecture|.*\\.(planted|check|Log|"
-            + "SimulationTest|Transfers|Determinism|CacheMix|StalledNodes|LeaseReads|RollingRestart|Applications)).*(Test|Properties)";
+    private static final String TESTS =
+            "io\\.sinkron\\.(?!machine|wal|wire|spi|Architecture|.*\\.(planted|check|inmemory\\.Log|"
+                    + "SimulationTest|Transfers|Determinism|CacheMix|StalledNodes|LeaseReads|RollingRestart|Applications)).*(Test|Properties)";
 
     private static final Pattern ONLY = Pattern.compile(System.getProperty("sinkron.mutants.only", ""));
     private static final int SAMPLE = Integer.getInteger("sinkron.mutants", 200);
-    private static final int FLOOR_PERCENT = 70;
+    private static final int FLOOR_PERCENT = 80;
     private static final int JVMS = 2;
 
     /** What the tests of one mutant may take together, by their times without it. */
