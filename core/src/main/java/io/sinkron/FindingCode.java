@@ -120,7 +120,7 @@ public enum FindingCode {
     /** A scheduled job was skipped, because a later tick of it has run. */
     RUN_ONCE_REFUSED(
             ERROR,
-            "Check the clocks of the nodes that run the job. If one was ahead, reset the tick of the job.",
+            "Check the clocks of the nodes that run the job. If one was ahead, run `sinkron lock forget-tick`.",
             LOCKS),
     /** The replicated state has 80 % of its budget or more. */
     STATE_FILLING(

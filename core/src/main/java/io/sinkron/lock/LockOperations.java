@@ -158,6 +158,9 @@ public interface LockOperations {
      * @param job gets the lock for its fencing token, and needn't close it; its exceptions reach the caller
      * @return whether this call has run the job
      * @throws io.sinkron.StateFullException if the name is new and the cluster has no room for it
+     * @throws SinkronException with the code {@code tick-ahead} if a tick of the future has stopped the job: this process
+     *     was refused for three growing ticks in a row, no later tick has run meanwhile, and at their pace the last tick
+     *     is more than a minute away
      */
     default boolean runOnce(String name, long tick, Consumer<? super LockHandle> job) {
         Objects.requireNonNull(job, "job");

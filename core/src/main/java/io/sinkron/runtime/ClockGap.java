@@ -14,20 +14,18 @@ import org.jspecify.annotations.NullMarked;
  * corrected. After a cold start the time advances to the wall clocks of a majority. So each node remembers its gap and
  * subtracts it at its next start: the time then advances by the downtime alone.
  *
- * <p>A wall clock that is behind is reported but not remembered. It never advances the time, and adding its gap to a
+ * <p>A wall clock that is behind is not remembered. It never advances the time, and adding its gap to a
  * clock that was corrected during the downtime would cause the very jump. One thread at a time observes.
  */
 @NullMarked
 final class ClockGap {
     private static final long SAVED_MILLIS = Duration.ofSeconds(5).toMillis();
-    private static final long REPORTED_MILLIS = Duration.ofMinutes(1).toMillis();
 
     private final LogStore store;
     private final Executor writer;
     private final Consumer<String> warn;
     private volatile long savedMillis;
     private volatile long aheadMillis;
-    private long reportedMillis;
     private boolean hasFailed;
 
     /**
@@ -59,14 +57,6 @@ final class ClockGap {
     /** Compares the two times of one moment. Call it only while the node has a lease, and so knows the cluster's time. */
     void observe(long wallMillis, long clusterMillis) {
         long gap = wallMillis - clusterMillis;
-        if (Math.abs(gap - reportedMillis) > REPORTED_MILLIS) {
-            reportedMillis = gap;
-            if (Math.abs(gap) > REPORTED_MILLIS) {
-                warn.accept("finds the cluster's time " + length(Math.abs(gap)) + (gap > 0 ? " behind" : " ahead of")
-                        + " its wall clock. Check this machine's clock. If most nodes say so, the cluster took its time"
-                        + " from wrong clocks: delays and retention keep their length, but dates are off by that much");
-            }
-        }
         aheadMillis = gap > SAVED_MILLIS ? gap : 0;
         if (Math.abs(aheadMillis - savedMillis) > SAVED_MILLIS && store instanceof FileLogStore files) {
             try {
@@ -75,11 +65,6 @@ final class ClockGap {
                 // The next observation tries again.
             }
         }
-    }
-
-    private static String length(long millis) {
-        Duration gap = Duration.ofMillis(millis);
-        return gap.toDays() > 1 ? gap.toDays() + " days" : gap.toMinutes() + " min";
     }
 
     private void save(FileLogStore files) {

@@ -73,6 +73,7 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
     final NodeLog log;
     final Meters meters = new Meters();
     final Findings findings = new Findings(SystemClock::nanos);
+    private final WallClockWatch wallClock = new WallClockWatch();
     final CertificateWatch certificates;
     volatile M node;
     volatile boolean isHandingOver;
@@ -195,6 +196,13 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
             present.add(FindingCode.NODE_STOPPING.finding("this node is stopping"));
         }
         present.addAll(presentFindings());
+        NodeStatus status = status();
+        long wallMillis = System.currentTimeMillis();
+        long now = SystemClock.nanos();
+        if (status.isLeaseValid(now)) {
+            wallClock.observe(wallMillis, status.clusterTimeMillis() + (now - status.clockNanos()) / 1_000_000);
+        }
+        wallClock.finding().ifPresent(present::add);
         present.addAll(certificates.findings(Instant.now()));
         return findings.list(present);
     }
@@ -202,6 +210,11 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
     @Override
     public List<CertificateExpiry> certificates() {
         return certificates.certificates();
+    }
+
+    @Override
+    public void resolved(FindingCode code, String subject) {
+        findings.perform(new NodeEffect.Resolve(code, subject));
     }
 
     @Override

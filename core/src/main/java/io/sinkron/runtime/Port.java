@@ -2,6 +2,7 @@ package io.sinkron.runtime;
 
 import io.sinkron.Answer;
 import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.Subscription;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus;
@@ -50,6 +51,9 @@ public interface Port {
 
     /** Lists a finding about a past event. It ends by itself, some minutes after the last such event. */
     void happened(Finding finding);
+
+    /** Ends a finding before its time, if it is listed. */
+    void resolved(FindingCode code, String subject);
 
     /** Records how long a lock of this process was held. */
     void lockWasHeld(long nanos);

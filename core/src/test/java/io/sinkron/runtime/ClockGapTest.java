@@ -1,7 +1,6 @@
 package io.sinkron.runtime;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.wal.FileDisk;
 import io.sinkron.wal.FileLogOptions;
@@ -43,20 +42,16 @@ class ClockGapTest {
     @Test
     void aClusterThatWasFoundedInThePastAdvancesByItsDowntimeAlone() throws IOException {
         assertEquals(2 * YEAR + HOUR, nextStart(56 * YEAR, 2 * YEAR, 56 * YEAR + HOUR));
-        assertEquals(1, warnings.size());
-        assertTrue(warnings.get(0).contains("19710 days behind its wall clock"), warnings.get(0));
     }
 
     @Test
     void aSlowClockThatIsCorrectedDuringTheDowntimeCausesNoJump() throws IOException {
         assertEquals(56 * YEAR + HOUR, nextStart(2 * YEAR, 56 * YEAR, 56 * YEAR + HOUR));
-        assertTrue(warnings.get(0).contains("ahead of its wall clock"), warnings.get(0));
     }
 
     @Test
     void aGapThatHasClosedIsForgotten() throws IOException {
         nextStart(57 * YEAR, 56 * YEAR, 0);
-        warnings.clear();
         assertEquals(56 * YEAR + HOUR, nextStart(56 * YEAR + 900, 56 * YEAR, 56 * YEAR + HOUR));
         assertEquals(List.of(), warnings);
     }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Answer;
 import io.sinkron.CallOptions;
 import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.IndeterminateException;
 import io.sinkron.Subscription;
 import io.sinkron.UnavailableException;
@@ -148,6 +149,11 @@ class OperationTest {
 
         @Override
         public NodeStatus status() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void resolved(FindingCode code, String subject) {
             throw new UnsupportedOperationException();
         }
 

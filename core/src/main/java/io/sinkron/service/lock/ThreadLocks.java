@@ -35,12 +35,14 @@ abstract class ThreadLocks implements LockOperations {
     private final Function<Wanted, Operation<Grant>> acquire;
     private final Candidates candidates;
     private final JdkLocks jdkLocks;
+    private final SkippedJobs skipped;
 
     /** @param acquire begins to take locks for the owner that the request names */
     ThreadLocks(Calls calls, Function<Wanted, Operation<Grant>> acquire, Candidates candidates) {
         this.calls = calls;
         this.acquire = acquire;
         this.candidates = candidates;
+        this.skipped = new SkippedJobs(calls);
         this.jdkLocks = new JdkLocks(calls, request -> begin(Wanted.patient(request), thread()));
     }
 
@@ -136,6 +138,7 @@ abstract class ThreadLocks implements LockOperations {
             });
         } catch (SinkronException refused) {
             if (refused.refusal() instanceof LockAnswer.TickPast) {
+                skipped.refused(request.lock(), tick);
                 return Optional.empty();
             }
             throw refused;
@@ -145,6 +148,7 @@ abstract class ThreadLocks implements LockOperations {
             operation.get().revoke();
             throw Claims.lost(request.lock(), "the job has not begun, so repeat the call");
         }
+        skipped.goesOn(request.lock());
         return Optional.of(lock);
     }
 

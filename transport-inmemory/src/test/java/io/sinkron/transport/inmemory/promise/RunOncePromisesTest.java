@@ -7,9 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Answer;
 import io.sinkron.Codec;
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.IndeterminateException;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
+import io.sinkron.SinkronException;
 import io.sinkron.StateFullException;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.LockAdministration;
@@ -225,6 +228,48 @@ class RunOncePromisesTest {
             assertEquals(
                     Optional.empty(), old.call(0, () -> locks.administration().forgetTick(JOB)));
             assertEquals(index, old.node(0).cluster().status().appliedIndex());
+        }
+    }
+
+    private List<String> findings(int node) {
+        return three.node(node).cluster().findings().stream()
+                .filter(FindingCode.RUN_ONCE_REFUSED::matches)
+                .map(Finding::message)
+                .toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aTickOfTheFutureIsAFindingAndThenAnExceptionUntilItIsForgotten(boolean isAtClient) {
+        int node = isAtClient ? three.addClient() : 1;
+        assertTrue(fire(0, 3_600));
+        assertFalse(fire(node, 3_600));
+        assertEquals(List.of(), findings(node));
+        for (long tick = 1; tick < 3; tick++) {
+            assertFalse(fire(node, tick));
+            three.pass(Duration.ofSeconds(1));
+        }
+        assertEquals(
+                List.of("the tick 2 of the job 'billing' is skipped, because the later tick 3600 has run"),
+                findings(node));
+        assertEquals(
+                "tick-ahead",
+                assertThrows(SinkronException.class, () -> fire(node, 3)).code());
+        three.run(0, () -> locks(0).administration().forgetTick(JOB));
+        assertTrue(fire(node, 4));
+        assertEquals(List.of(), findings(node));
+    }
+
+    @Test
+    void aTimerThatCatchesUpOrIsBehindOthersGetsNoException() {
+        assertTrue(fire(0, 3_600));
+        for (long tick = 1; tick < 6; tick++) {
+            assertFalse(fire(1, tick));
+        }
+        for (long tick = 6; tick < 11; tick++) {
+            assertTrue(fire(0, 3_600 + tick));
+            three.pass(Duration.ofSeconds(1));
+            assertFalse(fire(1, tick));
         }
     }
 }

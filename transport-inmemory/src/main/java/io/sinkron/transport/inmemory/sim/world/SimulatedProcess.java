@@ -2,6 +2,7 @@ package io.sinkron.transport.inmemory.sim.world;
 
 import io.sinkron.Answer;
 import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.Metrics;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
@@ -307,6 +308,11 @@ public final class SimulatedProcess {
         @Override
         public List<Finding> findings() {
             return stopped.isDone() ? List.of(StatusFindings.STOPPED) : findings.list(node.presentFindings());
+        }
+
+        @Override
+        public void resolved(FindingCode code, String subject) {
+            findings.perform(new NodeEffect.Resolve(code, subject));
         }
 
         @Override

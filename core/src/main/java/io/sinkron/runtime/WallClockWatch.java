@@ -1,0 +1,36 @@
+package io.sinkron.runtime;
+
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/** Tells when the wall clock of a member or a client is far from the cluster's time. Thread-safe. */
+@NullMarked
+final class WallClockWatch {
+    private static final long BEGINS_MILLIS = Duration.ofMinutes(1).toMillis();
+
+    /** Lower, so that a gap near the limit doesn't begin and end the finding again and again. */
+    private static final long ENDS_MILLIS = Duration.ofSeconds(50).toMillis();
+
+    private volatile long offMillis;
+
+    /** Compares the two times of one moment. Call it only while the node knows the cluster's time. */
+    void observe(long wallMillis, long clusterMillis) {
+        long gap = wallMillis - clusterMillis;
+        offMillis = Math.abs(gap) > (offMillis == 0 ? BEGINS_MILLIS : ENDS_MILLIS) ? gap : 0;
+    }
+
+    /** Returns the finding of the last comparison. */
+    Optional<Finding> finding() {
+        long gap = offMillis;
+        if (gap == 0) {
+            return Optional.empty();
+        }
+        Duration off = Duration.ofMillis(gap).abs();
+        String length = off.toDays() > 1 ? off.toDays() + " days" : Math.max(1, off.toMinutes()) + " min";
+        return Optional.of(FindingCode.CLOCK_OFF.finding(
+                "this node's wall clock is " + length + (gap > 0 ? " ahead of" : " behind") + " the cluster's time"));
+    }
+}

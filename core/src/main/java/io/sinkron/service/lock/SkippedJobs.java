@@ -1,0 +1,123 @@
+package io.sinkron.service.lock;
+
+import io.sinkron.CallOptions;
+import io.sinkron.FindingCode;
+import io.sinkron.Refusal;
+import io.sinkron.SinkronException;
+import io.sinkron.lock.LastTick;
+import io.sinkron.machine.lock.LockAnswer.Ticks;
+import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.node.Call;
+import io.sinkron.service.Blocking;
+import io.sinkron.service.Calls;
+import io.sinkron.service.Refusals;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Tells of scheduled jobs that are refused because a <em>later</em> tick has run. One such refusal is a late timer, and
+ * a finding. If the caller's ticks keep growing and stay far below a last tick that doesn't change, a wrong clock has
+ * used a tick of the future, and the job runs nowhere. Then the caller gets an exception. Thread-safe.
+ */
+@NullMarked
+final class SkippedJobs {
+    private static final int MAX_JOBS = 1_000;
+    private static final int TICKS_TO_FAIL = 3;
+
+    /** A timer that catches up after a pause fires its old ticks within this time. */
+    private static final long BURST_NANOS = Duration.ofSeconds(1).toNanos();
+
+    /** A job that will reach the last tick within this time is left to do so. */
+    private static final long NEAR_NANOS = Duration.ofMinutes(1).toNanos();
+
+    private static final CallOptions BRIEFLY = CallOptions.DEFAULT.within(Duration.ofSeconds(1));
+
+    private final Calls calls;
+
+    /** By the jobs' names, oldest first. */
+    private final Map<String, Skips> jobs = new LinkedHashMap<>();
+
+    /** The growing ticks that were refused in a row for one last tick. */
+    private record Skips(LastTick last, long firstTick, long firstNanos, long latestTick, int count) {
+        boolean isStuck(long now) {
+            double nanosATick = (now - firstNanos) / ((double) latestTick - (double) firstTick);
+            return count >= TICKS_TO_FAIL
+                    && now - firstNanos > BURST_NANOS
+                    && nanosATick * ((double) last.tick() - (double) latestTick) > NEAR_NANOS;
+        }
+    }
+
+    private record TickAhead(String detail) implements Refusal {
+        @Override
+        public String code() {
+            return "tick-ahead";
+        }
+    }
+
+    SkippedJobs(Calls calls) {
+        this.calls = calls;
+    }
+
+    /** Notes that a job was not refused for a later tick. */
+    void goesOn(String job) {
+        if (remove(job)) {
+            calls.port().resolved(FindingCode.RUN_ONCE_REFUSED, job);
+        }
+    }
+
+    private synchronized boolean remove(String job) {
+        return jobs.remove(job) != null;
+    }
+
+    /**
+     * Notes that the cluster has refused a tick as past. Blocks for a read of the node's own state.
+     *
+     * @throws SinkronException if a tick of the future has stopped the job
+     */
+    void refused(String job, long tick) {
+        Optional<LastTick> later;
+        try {
+            later = lastTick(job).filter(last -> last.tick() > tick);
+        } catch (SinkronException unknown) {
+            return; // The refusal stands; the next one tells its cause.
+        }
+        if (later.isEmpty()) {
+            goesOn(job);
+            return;
+        }
+        String cause = "the tick " + tick + " of the job '" + job + "' is skipped, because the later tick "
+                + later.get().tick() + " has run";
+        calls.port().happened(FindingCode.RUN_ONCE_REFUSED.finding(job, cause));
+        long now = calls.platform().nanos();
+        if (skip(later.get(), tick, now).isStuck(now)) {
+            throw new SinkronException(new TickAhead("The job runs nowhere: " + cause + ". If a wrong clock has used"
+                    + " that tick, delete it with `sinkron lock forget-tick` or administration().forgetTick(name)"));
+        }
+    }
+
+    private Optional<LastTick> lastTick(String job) {
+        LockCommand read = new LockCommand.ReadTicks(job, "", 1);
+        Ticks page = Blocking.join(() -> calls.call(
+                (id, deadline) -> new Call.ReadStale(id, deadline, read),
+                BRIEFLY,
+                answer -> Refusals.expect(answer, Ticks.class)));
+        return page.ticks().stream().filter(last -> last.name().equals(job)).findFirst();
+    }
+
+    private synchronized Skips skip(LastTick last, long tick, long now) {
+        Skips before = jobs.remove(last.name());
+        Skips skips = new Skips(last, tick, now, tick, 1);
+        if (before != null && before.last.equals(last) && tick >= before.latestTick) {
+            int count = Math.min(TICKS_TO_FAIL, before.count + (tick > before.latestTick ? 1 : 0));
+            skips = new Skips(last, before.firstTick, before.firstNanos, tick, count);
+        }
+        jobs.put(last.name(), skips);
+        if (jobs.size() > MAX_JOBS) {
+            jobs.remove(jobs.keySet().iterator().next());
+        }
+        return skips;
+    }
+}
