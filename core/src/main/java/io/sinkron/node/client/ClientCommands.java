@@ -73,9 +73,6 @@ final class ClientCommands implements Route {
 
     private long answeredNanos;
 
-    /** Whether commands after {@link #lastAnswered} are not repeated at this moment. */
-    private boolean isPatient;
-
     ClientCommands(ClientOptions options, MemberLink link, Outputs outputs, long now) {
         this.self = options.self();
         this.link = link;
@@ -123,9 +120,6 @@ final class ClientCommands implements Route {
         }
         Command command = decode(encoded);
         long sequence = command.id().sequence();
-        if (isPatient && sequence > lastAnswered && sequence <= lastSent) {
-            return Optional.of(true);
-        }
         long until = until(command, now);
         if (until < link.clusterMillis(now) && proposer.giveUp(command.id(), now)) {
             return Optional.of(true);
@@ -165,6 +159,17 @@ final class ClientCommands implements Route {
         long wanted = link.clusterMillis(now) + aheadMillis + aheadMillis / DRIFT_PART + MARGIN_MILLIS;
         lastUntilMillis = Math.max(lastUntilMillis, (wanted / STEP_MILLIS + 1) * STEP_MILLIS);
         return lastUntilMillis;
+    }
+
+    @Override
+    public long place(CommandId command) {
+        return command.sequence();
+    }
+
+    /** While the answers get further, later commands wait for a slow link. */
+    @Override
+    public boolean isUnderWay(long place, long now) {
+        return place > lastAnswered && now - answeredNanos < NodeLimits.DEFAULT.resendNanos();
     }
 
     @Override
@@ -253,10 +258,7 @@ final class ClientCommands implements Route {
     void tick(long now) {
         proposer.waitsOver(now).forEach(acquire -> cancelWait(acquire, true, false, now));
         expire(now, now);
-        // While the answers get further, later commands wait for a slow link. Repetitions would only fill it.
-        isPatient = now - answeredNanos < NodeLimits.DEFAULT.resendNanos();
         proposer.resend(now);
-        isPatient = false;
         if (now - renewalCheckNanos >= 0) {
             renewalCheckNanos = now + RENEWAL_CHECK_NANOS;
             renew(now);

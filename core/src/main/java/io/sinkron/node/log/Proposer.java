@@ -172,6 +172,7 @@ public final class Proposer {
         }
         pending.sentNanos = now;
         Optional<Boolean> here = route.proposeHere(pending.encoded, now);
+        pending.place = here.orElse(false) ? route.place(pending.id) : 0;
         if (here.isPresent()) {
             pending.isSent |= here.get();
             return here.get();
@@ -205,7 +206,7 @@ public final class Proposer {
         }
         nextResendNanos = now + limits.resendNanos() / 4;
         open.forEach(pending -> {
-            if (now - pending.sentNanos >= limits.resendNanos()) {
+            if (now - pending.sentNanos >= limits.resendNanos() && !route.isUnderWay(pending.place, now)) {
                 if (isLeaderOnly(pending)) {
                     finish(pending);
                 } else {
@@ -457,6 +458,10 @@ public final class Proposer {
         Timers.Timer<Pending> deadline;
         Timers.Timer<Pending> waitEnd;
         long sentNanos;
+
+        /** See {@link Route#place}; 0 unless the route has accepted its last attempt. */
+        long place;
+
         boolean isSent;
         boolean isWaiting;
         boolean isDone;

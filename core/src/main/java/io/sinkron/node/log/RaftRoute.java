@@ -5,6 +5,7 @@ import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.Role;
 import io.sinkron.common.Command.CommandBody;
+import io.sinkron.common.Command.CommandId;
 import io.sinkron.machine.cluster.ClusterCommand;
 import io.sinkron.machine.raft.Raft;
 import io.sinkron.machine.raft.RaftAnswers.Proposed;
@@ -89,6 +90,16 @@ public final class RaftRoute implements Route {
             clockTerm = raft.term();
             clock.leaderStarted(raft.lastStampMillis(), raft.votersTime(now), raft.agreedWallMillis(now), now);
         }
+    }
+
+    @Override
+    public long place(CommandId command) {
+        return raft.lastIndex();
+    }
+
+    @Override
+    public boolean isUnderWay(long place, long now) {
+        return raft.role() == Role.LEADER && raft.commitIndex() < place;
     }
 
     @Override

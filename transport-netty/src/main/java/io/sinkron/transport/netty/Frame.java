@@ -23,6 +23,7 @@ record Frame(byte[] content) {
     static final byte REFUSED = 3;
     static final byte MESSAGE = 4;
     static final byte PING = 5;
+    /** Answers a ping. With a body it answers none, and says that a long frame is still arriving. */
     static final byte PONG = 6;
     /** Refuses a start of a node; the body is the number of the latest one that is known, 8 bytes. */
     static final byte OUTNUMBERED = 7;

@@ -40,6 +40,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Frame> {
     private ScheduledFuture<?> timer;
     private Admission.Guest guest;
     private long heardAtNanos;
+    private long answeredAtNanos = acceptedAtNanos;
 
     /**
      * @param admitted called for each admitted peer, with the address that its connection comes from
@@ -116,8 +117,23 @@ final class InboundHandler extends SimpleChannelInboundHandler<Frame> {
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
+        if (peer != null && !over && decoder.heldBytes() > 0) {
+            stillArriving(ctx);
+        }
         ctx.flush();
         wiring.context().receiver().receivedAll();
+    }
+
+    /** Bytes that flow count as life at both ends, while the peer's pings wait behind a long frame. */
+    private void stillArriving(ChannelHandlerContext ctx) {
+        long now = System.nanoTime();
+        heardAtNanos = now;
+        guest.heard(now);
+        long pause = TimeUnit.MILLISECONDS.toNanos(wiring.options().keepAliveMillis());
+        if (now - answeredAtNanos >= pause && ctx.channel().isWritable()) {
+            answeredAtNanos = now;
+            ctx.write(Frame.control(ctx.alloc(), Frame.PONG, new byte[1]));
+        }
     }
 
     @Override
@@ -239,6 +255,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Frame> {
     /** Answers only while the answers are read: else a peer could fill the memory with them. */
     private void pong(ChannelHandlerContext ctx) {
         if (ctx.channel().isWritable()) {
+            answeredAtNanos = heardAtNanos;
             ctx.write(Frame.control(ctx.alloc(), Frame.PONG, new byte[0]));
         } else {
             bad(ctx, "signs of life are asked for but not read");

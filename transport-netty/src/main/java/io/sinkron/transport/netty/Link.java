@@ -13,9 +13,11 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.ScheduledFuture;
 import io.sinkron.NodeId;
+import io.sinkron.spi.Message;
 import io.sinkron.spi.Message.Lane;
 import io.sinkron.spi.VersionRange;
 import io.sinkron.transport.netty.QuietLog.Subject;
+import io.sinkron.wire.RepeatFilter;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -24,6 +26,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -58,6 +61,7 @@ final class Link {
     private final long maxWaitingBytes;
     private final EventLoop loop;
     private final AtomicLong waitingBytes = new AtomicLong();
+    private final UnderWay underWay = new UnderWay();
     private volatile boolean open;
 
     /** The version of messages that the peer has agreed to, or is expected to. All that waits in the queue is written in it. */
@@ -79,6 +83,7 @@ final class Link {
     private long attempts;
     private boolean dialling;
     private boolean closed;
+    private boolean isPingDue;
     private Channel channel;
     private Packer packer;
     private ScheduledFuture<?> timer;
@@ -116,15 +121,23 @@ final class Link {
         return batchVersion;
     }
 
-    /** Takes a message in this {@link #version} for the next flush; false if there is no room for it. */
-    boolean send(byte[] message) {
-        int size = Frame.MESSAGE_OVERHEAD + message.length;
+    /** Returns what is left of a message that may repeat one under way. */
+    Optional<Message> withoutRepeats(Message message) {
+        return lane == Lane.CONTROL ? Optional.of(message) : underWay.withoutRepeats(message);
+    }
+
+    /** Takes a message, encoded in this {@link #version}, for the next flush; false if there is no room for it. */
+    boolean send(Message message, byte[] encoded) {
+        int size = Frame.MESSAGE_OVERHEAD + encoded.length;
         // planted: transport-02
         if (waitingBytes.get() + size > maxWaitingBytes) {
             return false;
         }
         waitingBytes.addAndGet(size);
-        batch.add(message);
+        batch.add(encoded);
+        if (lane != Lane.CONTROL) {
+            underWay.queued(message, size);
+        }
         return true;
     }
 
@@ -242,7 +255,29 @@ final class Link {
         }
         if (sent > 0) {
             counters.sent.add(sent);
+            underWay.written(sent);
             packer.flush();
+            pingSoon();
+        }
+    }
+
+    private void pingSoon() {
+        if (lane != Lane.CONTROL && !isPingDue && !loop.isShuttingDown()) {
+            isPingDue = true;
+            loop.schedule(
+                    () -> {
+                        isPingDue = false;
+                        ping();
+                    },
+                    RepeatFilter.ASK_NANOS,
+                    TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void ping() {
+        if (packer != null) {
+            underWay.pinged();
+            channel.writeAndFlush(Frame.control(channel.alloc(), Frame.PING, new byte[0]));
         }
     }
 
@@ -253,6 +288,7 @@ final class Link {
 
     private void drop(Collection<byte[]> messages) {
         counters.dropped.add(messages.size());
+        underWay.lost(messages.size());
         for (byte[] message : messages) {
             waitingBytes.addAndGet(-(Frame.MESSAGE_OVERHEAD + message.length));
         }
@@ -390,6 +426,7 @@ final class Link {
             dropQueue();
         }
         counters.connectedOut.incrementAndGet();
+        underWay.connected();
         packer =
                 new Packer(channel, bytes -> waitingBytes.addAndGet(-bytes), () -> progressAtNanos = System.nanoTime());
         backoffMillis = wiring.options().backoffMinMillis();
@@ -426,7 +463,7 @@ final class Link {
                     .warn(Subject.CONNECT, "the " + lane + " connection to node " + peer + " shows no sign of life");
             channel.close();
         } else {
-            channel.writeAndFlush(Frame.control(channel.alloc(), Frame.PING, new byte[0]));
+            ping();
         }
     }
 
@@ -537,6 +574,8 @@ final class Link {
                 ctx.close();
             } else if (packer == null || frame.kind() != Frame.PONG) {
                 throw new BadFrameException("a frame of kind " + frame.kind() + " was not expected");
+            } else if (!frame.body().hasRemaining()) {
+                underWay.answered();
             }
         }
 

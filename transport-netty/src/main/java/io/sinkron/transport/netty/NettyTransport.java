@@ -412,13 +412,17 @@ public final class NettyTransport implements Transport {
             counters.of(lane).dropped.increment();
             return;
         }
-        byte[] bytes = running.context().codec().encode(message, link.version());
+        Message rest = link.withoutRepeats(message).orElse(null);
+        if (rest == null) {
+            return;
+        }
+        byte[] bytes = running.context().codec().encode(rest, link.version());
         if (bytes.length > maxMessageBytes()) {
             drop(running, to, lane, "it has " + bytes.length + " bytes, allowed are " + maxMessageBytes());
             return;
         }
         boolean first = !link.hasBatch();
-        if (!link.send(bytes)) {
+        if (!link.send(rest, bytes)) {
             drop(running, to, lane, "more than " + options.outboundBytes().of(lane) + " bytes would wait for it");
         } else if (first) {
             touched.add(link);

@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.PutOptions;
 import io.sinkron.cluster.NodeEvent;
+import io.sinkron.cluster.NodeStatus;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockSession;
@@ -203,5 +205,36 @@ class SlowLinkPromisesTest {
         assertBetween(Duration.ZERO, sending(1_000 * 600, 1), cluster.now().minus(began));
         assertTrue(held.isValid());
         assertEquals(0, lostConnections());
+    }
+
+    /** A message goes to its queue's owner, to the leader and to the followers: three hops at most. */
+    @ParameterizedTest
+    @CsvSource({"300000, 1", "10000, 30"})
+    @Tag("slow")
+    void betweenMembersLongValuesArriveAndCostNoLeaderLeaseOrLock(int bytes, int count) {
+        NodeStatus before = cluster.node(0).cluster().status();
+        IntStream.range(0, 3).forEach(member -> link(member, 1, 10));
+        Duration hop = sending((long) bytes * count, 1);
+        for (int member = 0; member < 3; member++) {
+            int sender = member;
+            LockHandle held = hold(sender);
+            Duration began = cluster.now();
+            IntStream.range(0, count)
+                    .mapToObj(i -> queue(sender, "records").sendAsync(Message.of(new byte[bytes]), PATIENT))
+                    .toList()
+                    .forEach(cluster::await);
+            assertBetween(hop, hop.multipliedBy(3).plus(PROMPT), cluster.now().minus(began));
+            assertTrue(held.isValid());
+            assertBetween(Duration.ZERO, PROMPT, time(sender, held::close));
+            assertBetween(
+                    Duration.ZERO, PROMPT, time(sender, () -> files(sender).put("short", new byte[10])));
+        }
+        int reader = (cluster.leader() + 1) % 3;
+        cluster.await(files(cluster.leader()).putAsync("long", new byte[bytes / 2], PutOptions.DEFAULT, PATIENT));
+        assertTrue(cluster.await(files(reader).getAsync("long", PATIENT)).isPresent());
+        cluster.pass(hop.multipliedBy(3));
+        assertBetween(Duration.ZERO, PROMPT, time(reader, () -> files(reader).put("short", new byte[10])));
+        assertEquals(before.term(), cluster.node(0).cluster().status().term());
+        assertEquals(before.active(), cluster.node(0).cluster().status().active());
     }
 }

@@ -1,14 +1,18 @@
 package io.sinkron.transport.inmemory.sim.world;
 
+import io.sinkron.spi.Message;
 import io.sinkron.spi.Message.Lane;
+import io.sinkron.wire.RepeatFilter;
 import java.util.ArrayDeque;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * The messages that wait for a link with a rate, in one direction between two members. As with TCP, each lane is a
- * connection with a bounded buffer, and the lanes that have something to send get equal shares. Not thread-safe.
+ * connection with a bounded buffer, and the lanes that have something to send get equal shares. All but the control
+ * lane have a {@link RepeatFilter}. Not thread-safe.
  */
 @NullMarked
 final class LaneQueues {
@@ -28,6 +32,7 @@ final class LaneQueues {
 
     private static final class Queue {
         final ArrayDeque<Waiting> messages = new ArrayDeque<>();
+        final RepeatFilter repeats = new RepeatFilter();
         long bytes;
         long servedNanos;
 
@@ -39,20 +44,35 @@ final class LaneQueues {
         this.scheduler = scheduler;
     }
 
+    /** Returns what is left of a message that may repeat one under way. */
+    Optional<Message> withoutRepeats(Message message) {
+        Queue queue = lanes.get(message.lane());
+        return queue == null ? Optional.of(message) : queue.repeats.withoutRepeats(message, scheduler.nowNanos());
+    }
+
     /**
      * Queues a message; returns false if its lane is full.
      *
      * @param nanos for how long it occupies the link
+     * @param roundTripNanos how long it takes from then on to learn that it has arrived
      * @param sent runs when its last byte has left
      */
-    boolean add(Lane lane, int bytes, long nanos, Runnable sent) {
-        Queue queue = lanes.computeIfAbsent(lane, first -> new Queue());
+    boolean add(Message message, int bytes, long nanos, long roundTripNanos, Runnable sent) {
+        Queue queue = lanes.computeIfAbsent(message.lane(), first -> new Queue());
         if (queue.bytes + bytes > MAX_BYTES) {
             return false;
         }
         queue.servedNanos = Math.max(queue.servedNanos, servedNanos);
         queue.bytes += bytes;
-        queue.messages.add(new Waiting(bytes, nanos, sent));
+        long number = message.lane() == Lane.CONTROL ? 0 : queue.repeats.sent(message, bytes, scheduler.nowNanos());
+        queue.messages.add(new Waiting(bytes, nanos, () -> {
+            sent.run();
+            if (number != 0) {
+                scheduler.after(
+                        RepeatFilter.ASK_NANOS + roundTripNanos,
+                        () -> queue.repeats.arrived(number, scheduler.nowNanos()));
+            }
+        }));
         if (!isSending) {
             turn();
         }

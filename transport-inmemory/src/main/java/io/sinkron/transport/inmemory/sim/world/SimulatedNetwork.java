@@ -232,6 +232,14 @@ public final class SimulatedNetwork {
      * @return a hash of its content
      */
     public long send(NodeId from, long incarnation, NodeId to, Message message) {
+        return link(from, to)
+                .lanes
+                .withoutRepeats(message)
+                .map(rest -> transmit(from, incarnation, to, rest))
+                .orElse(0L);
+    }
+
+    private long transmit(NodeId from, long incarnation, NodeId to, Message message) {
         byte[] encoded = codec.encode(message, codec.versions().max());
         EventHash content = new EventHash();
         content.add(encoded);
@@ -291,7 +299,11 @@ public final class SimulatedNetwork {
         if (sendingNanos == 0) {
             travel(link, packet, travelNanos);
         } else if (!link.lanes.add(
-                packet.message.lane(), packet.encoded.length, sendingNanos, () -> travel(link, packet, travelNanos))) {
+                packet.message,
+                packet.encoded.length,
+                sendingNanos,
+                2 * travelNanos,
+                () -> travel(link, packet, travelNanos))) {
             recorder.marks().reached("message lost to a full lane");
         }
     }

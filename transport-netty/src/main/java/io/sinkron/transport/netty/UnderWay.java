@@ -1,0 +1,56 @@
+package io.sinkron.transport.netty;
+
+import io.sinkron.spi.Message;
+import io.sinkron.wire.RepeatFilter;
+import java.util.ArrayDeque;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Tells a link's {@link RepeatFilter} which messages are under way. The peer answers each ping in order, so its answer
+ * proves that all messages before that ping have arrived. Thread-safe.
+ */
+@NullMarked
+final class UnderWay {
+    private final RepeatFilter filter = new RepeatFilter();
+
+    /** The value of {@link #handled} at each unanswered ping. */
+    private final ArrayDeque<Long> pings = new ArrayDeque<>();
+
+    /** The number of messages that were written or dropped. */
+    private long handled;
+
+    synchronized Optional<Message> withoutRepeats(Message message) {
+        return filter.withoutRepeats(message, System.nanoTime());
+    }
+
+    synchronized void queued(Message message, int bytes) {
+        filter.sent(message, bytes, System.nanoTime());
+    }
+
+    synchronized void written(long messages) {
+        handled += messages;
+    }
+
+    /** Takes messages that were dropped, and with them all before. */
+    synchronized void lost(long messages) {
+        handled += messages;
+        filter.lost(handled);
+        filter.reconnected();
+    }
+
+    synchronized void pinged() {
+        pings.add(handled);
+    }
+
+    synchronized void answered() {
+        if (!pings.isEmpty()) {
+            filter.arrived(pings.remove(), System.nanoTime());
+        }
+    }
+
+    /** Begins a new connection. */
+    synchronized void connected() {
+        pings.clear();
+    }
+}
