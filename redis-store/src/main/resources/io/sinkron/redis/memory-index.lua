@@ -33,11 +33,11 @@ local function varint(value, at)
   return number, at
 end
 
--- Returns whether an encoded value is a tombstone, and whether it has the flag of a loaded value.
+-- Returns whether an encoded value is a tombstone, whether it has the flag of a loaded value, and its expiry in cluster time.
 local function headOf(value)
   local _, flagAt = varint(value, 1)
   local length, bytesAt = varint(value, flagAt + 1)
-  return string.byte(value, flagAt) == 1, length > 0 and string.byte(value, bytesAt) % 2 == 1
+  return string.byte(value, flagAt) == 1, length > 0 and string.byte(value, bytesAt) % 2 == 1, (varint(value, bytesAt + length))
 end
 
 local function orderOf(kind, cache)

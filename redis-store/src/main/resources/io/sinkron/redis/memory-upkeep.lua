@@ -21,8 +21,9 @@ local function scan(cursor)
     if redis.call('HEXISTS', name, 'index') == 0 then
       local stored = redis.call('HMGET', name, 'version', 'value')
       if stored[2] then
-        local left = redis.call('PTTL', name)
-        enter(string.sub(name, #PREFIX + 1), stored[1], stored[2], left >= 0 and nowMillis + left)
+        -- PTTL would be exact, but the access lists of earlier releases don't allow it.
+        local _, _, expiry = headOf(stored[2])
+        enter(string.sub(name, #PREFIX + 1), stored[1], stored[2], expiry > 0 and expiry + tonumber(ARGV[2]))
       end
     end
   end
