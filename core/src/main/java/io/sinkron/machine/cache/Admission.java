@@ -7,6 +7,7 @@ import io.sinkron.machine.cache.CacheRequest.Claim;
 import io.sinkron.machine.cache.CacheRequest.Updater.Change;
 import io.sinkron.machine.cache.PendingCalls.PendingCall;
 import io.sinkron.spi.MemoryValue;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -38,6 +39,9 @@ final class Admission {
 
     /** The accounts that have unsent values or waiting calls. */
     private final Set<Account> busy = new LinkedHashSet<>();
+
+    /** By the numbers of their calls. */
+    private final Map<Long, Reservation> reservations = new HashMap<>();
 
     private Set<String> keeping = Set.of();
     private long budgetBytes;
@@ -72,15 +76,7 @@ final class Admission {
     }
 
     /** Room for the value of an update whose change isn't chosen yet. */
-    static final class Reservation {
-        private final Account account;
-        private final long bytes;
-
-        private Reservation(Account account, long bytes) {
-            this.account = account;
-            this.bytes = bytes;
-        }
-    }
+    private record Reservation(Account account, long bytes) {}
 
     Admission(Context context) {
         this.context = context;
@@ -159,16 +155,17 @@ final class Admission {
     void reserve(PendingCall call) {
         Account account = boundOf(call.request.key());
         if (account != null) {
-            call.reservation = new Reservation(account, bytes(account, call));
-            account.openBytes += call.reservation.bytes;
+            long bytes = bytes(account, call);
+            reservations.put(call.id, new Reservation(account, bytes));
+            account.openBytes += bytes;
         }
     }
 
     /** Ends a call's reservation, if it has one. */
     void release(PendingCall call) {
-        if (call.reservation != null) {
-            call.reservation.account.openBytes -= call.reservation.bytes;
-            call.reservation = null;
+        Reservation kept = reservations.isEmpty() ? null : reservations.remove(call.id);
+        if (kept != null) {
+            kept.account().openBytes -= kept.bytes();
         }
     }
 

@@ -70,9 +70,6 @@ final class PendingCalls {
         /** Whether it has waited for room in main memory, and must not wait again. */
         boolean isAdmitted;
 
-        /** The room in main memory that is kept for it while its change is being chosen; null for none. */
-        Admission.Reservation reservation;
-
         /** When half of its time is over. */
         long halfTimeNanos;
         /** The last run of the application's function for it; null before the first. */

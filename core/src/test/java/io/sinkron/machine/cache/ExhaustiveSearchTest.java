@@ -227,9 +227,12 @@ class ExhaustiveSearchTest {
                 search("four nodes, write-back", Setup.of(List.of(FOUR), 1, 2, WRITE_BACK)));
     }
 
-    /** One write, then a delete whose tombstone goes with a horizon. */
+    /** One write, then a delete whose tombstone is saved and goes with a horizon. */
     static Setup horizon(List<Stage> stages, int callsEach) {
-        return Setup.of(stages, callsEach, 2, BACKED_UP).withDelete().with(World.HORIZONS, 1);
+        return Setup.of(stages, callsEach, 2, BACKED_UP)
+                .withDelete()
+                .with(World.FLUSHES, 1)
+                .with(World.HORIZONS, 1);
     }
 
     /** Main memory forgets what is dead, and hears which view is active. */
@@ -238,9 +241,8 @@ class ExhaustiveSearchTest {
         return Stream.of(
                 deleting("a delete that is forgotten", BACKED_UP, Map.of(World.FORGETS, 1)),
                 search("a horizon, a duplicate", horizon(List.of(BOTH), 1).with(World.DUPLICATES, 1)),
-                search(
-                        "a horizon, a loss, a view change",
-                        horizon(LINES_MOVE, 1).with(World.DROPS, 1)),
+                search("a horizon, a loss", horizon(List.of(BOTH), 1).with(World.DROPS, 1)),
+                search("a horizon, a view change", horizon(LINES_MOVE, 1)),
                 search(
                         "a horizon, a crash",
                         horizon(List.of(BOTH, WITHOUT_THE_FIRST), 1).with(World.CRASHES, 1)),

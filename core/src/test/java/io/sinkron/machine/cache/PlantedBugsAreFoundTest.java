@@ -120,12 +120,12 @@ class PlantedBugsAreFoundTest {
                 bug("W2", 11, TWO, 2, 2, BACKED_UP, NOTHING, PlantedLateBugs.SILENT_WRITER),
                 Arguments.of(
                         "H1",
-                        40,
+                        19,
                         ExhaustiveSearchTest.horizon(TWO, 1)
                                 .with(World.DUPLICATES, 1)
                                 .withBug(PlantedLateBugs.HORIZON_IGNORED)),
                 Arguments.of(
-                        "H2", 40, ExhaustiveSearchTest.horizon(MOVED, 1).withBug(PlantedLateBugs.HORIZON_UNCONFIRMED)),
+                        "H2", 22, ExhaustiveSearchTest.horizon(MOVED, 1).withBug(PlantedLateBugs.HORIZON_UNCONFIRMED)),
                 // covers cache BUG-13: An expired value is served
                 bug("E1", 8, TWO, 2, 1, BACKED_UP, NOTHING, PlantedLateBugs.EXPIRY_UNCHECKED));
     }
