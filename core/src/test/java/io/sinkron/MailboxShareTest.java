@@ -78,6 +78,7 @@ class MailboxShareTest {
                 String refusal =
                         assertThrows(ExecutionException.class, call::get).getMessage();
                 assertTrue(refusal.contains("mailbox"), refusal);
+                assertTrue(node.cluster().findings().stream().anyMatch(FindingCode.OVERLOADED::matches));
                 lock = node.locks().lockAsync(LockRequest.exclusive("l").maxWait(LONG));
                 read = cache.getAsync("absent", PATIENT);
                 assertFalse(lock.isDone() || read.isDone(), "they wait for their turn");

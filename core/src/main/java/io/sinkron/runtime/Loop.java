@@ -148,6 +148,7 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
         if (isStopping.get()) {
             made.end(new Refusal.Closed());
         } else if (share.get() >= MAILBOX_SHARE) {
+            mailbox.countRefusal();
             made.end(new Refusal.Overloaded("mailbox", MAILBOX_SHARE));
         } else {
             share.incrementAndGet();

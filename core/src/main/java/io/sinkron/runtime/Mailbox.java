@@ -43,7 +43,7 @@ final class Mailbox {
     /** Puts an input from outside; returns false if there is no room. */
     boolean offer(Task task) {
         if (size.get() >= capacity) {
-            refused.incrementAndGet();
+            countRefusal();
             return false;
         }
         put(task);
@@ -66,8 +66,13 @@ final class Mailbox {
         if (size.get() < capacity) {
             add(task);
         } else {
-            refused.incrementAndGet();
+            countRefusal();
         }
+    }
+
+    /** Counts an input that has found no room, also in its service's share. */
+    void countRefusal() {
+        refused.incrementAndGet();
     }
 
     /** Returns how many inputs have found no room since the start. */
