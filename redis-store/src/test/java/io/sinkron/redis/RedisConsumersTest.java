@@ -1,6 +1,7 @@
 package io.sinkron.redis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Codec;
@@ -10,12 +11,16 @@ import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.QueueFullException;
 import io.sinkron.queue.QueueSettings;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -28,17 +33,47 @@ import org.junit.jupiter.api.Timeout;
 class RedisConsumersTest {
     private static final Duration SOON = Duration.ofSeconds(20);
 
-    @Test
-    void messagesBehindAHungHandlerCostNothingAndItsOwnComesBackAlone() throws Exception {
+    private static Sinkron start() throws IOException {
         RedisOptions options = RedisOptions.DEFAULT.withPrefix("consumers-" + UUID.randomUUID());
         RedisStores stores = RedisStores.connect(SharedRedis.newestUri(), options);
-        Semaphore mayReturn = new Semaphore(0);
-        try (Sinkron node = Sinkron.builder()
+        return Sinkron.builder()
                 .node("n1")
                 .volatileLog()
                 .queueStore(stores.queueStore())
                 .memoryStore(stores.memoryStore())
-                .start()) {
+                .start();
+    }
+
+    @Test
+    void theLatestMessageOfABoundedQueueIsPostponedAtARate() throws Exception {
+        try (Sinkron node = start()) {
+            node.awaitReady(SOON);
+            MessageQueue<String> jobs = node.queue("jobs", Codec.utf8());
+            jobs.configure(QueueSettings.defaults().maxDeliveries(1));
+            jobs.sendLatest("doc", "first", Duration.ofHours(1));
+            jobs.reconfigure(settings -> settings.maxBytes(1_000));
+            assertThrows(QueueFullException.class, () -> jobs.send("x".repeat(300)));
+            jobs.sendLatest("doc", "last", Duration.ZERO);
+
+            BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+            long began = System.nanoTime();
+            jobs.subscribe(
+                    job -> {
+                        seen.add(job.value() + " " + job.attempt());
+                        job.postpone(Duration.ZERO);
+                    },
+                    ConsumerOptions.defaults().rate(1, Duration.ofMillis(100)));
+            for (int i = 0; i < 4; i++) {
+                assertEquals("last 1", seen.take());
+            }
+            assertTrue(System.nanoTime() - began > Duration.ofMillis(290).toNanos());
+        }
+    }
+
+    @Test
+    void messagesBehindAHungHandlerCostNothingAndItsOwnComesBackAlone() throws Exception {
+        Semaphore mayReturn = new Semaphore(0);
+        try (Sinkron node = start()) {
             node.awaitReady(SOON);
             MessageQueue<String> jobs = node.queue("jobs", Codec.utf8());
             jobs.configure(QueueSettings.defaults().maxDeliveries(1));

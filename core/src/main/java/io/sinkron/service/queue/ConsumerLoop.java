@@ -258,7 +258,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
 
     private void receive(KeptSession in, int max) {
         Reservation call = pacer == null
-                ? queues.reserve(queue, max, RECEIVE_WAIT, in.id())
+                ? queues.reserve(queue, max, RECEIVE_WAIT, HeldMessage.VISIBILITY, in.id())
                 : pacer.reserve(in, max, RECEIVE_WAIT);
         boolean isOutdated;
         synchronized (this) {

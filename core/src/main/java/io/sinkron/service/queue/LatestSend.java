@@ -95,19 +95,19 @@ final class LatestSend {
     /** Takes all steps. Returns the application's side of the call, which ends with the message's id. */
     CompletableFuture<String> start() {
         // A cache that is away must leave the send its time.
-        CompletableFuture<Long> ticket = update(NO_TICKET, "", call.leftNanos() / 2)
-                .thenApply(Updated::version)
-                .exceptionally(failure -> warned(failure, NO_TICKET));
-        return call.endWith(ticket.thenCompose(this::send)).future();
+        CompletableFuture<Updated> ticket = update(NO_TICKET, "", call.leftNanos() / 2);
+        return call.endWith(ticket.handle((written, failure) -> true).thenCompose(ended -> send(ticket)))
+                .future();
     }
 
-    private CompletableFuture<String> send(long ticket) {
+    /** @param ticket has ended, perhaps with a failure */
+    private CompletableFuture<String> send(CompletableFuture<Updated> ticket) {
         QueueOp enqueue = queues.enqueueOf(List.of(message), QueueOp.Remember.BY_NONCE);
         return queues.step(call, queue, enqueue, QueueAnswer.Enqueued.class).thenCompose(stored -> {
             String id = stored.items().get(0).id();
-            return ticket == NO_TICKET
-                    ? CompletableFuture.completedFuture(id)
-                    : replace(ticket, id).thenApply(done -> id).exceptionally(failure -> warned(failure, id));
+            return ticket.thenCompose(written -> replace(written.version(), id))
+                    .thenApply(done -> id)
+                    .exceptionally(failure -> warned(failure, id));
         });
     }
 
@@ -134,13 +134,13 @@ final class LatestSend {
                 answer -> Refusals.expect(answer, Updated.class));
     }
 
-    private <T> T warned(Throwable failure, T result) {
+    private String warned(Throwable failure, String id) {
         if (!call.end().isCancelled()) {
             LOG.warn(
                     "sendLatest at queue '{}' could not replace the key's earlier message, so both may be delivered: {}",
                     queue,
                     Failures.cause(failure).getMessage());
         }
-        return result;
+        return id;
     }
 }

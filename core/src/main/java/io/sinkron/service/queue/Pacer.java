@@ -72,7 +72,7 @@ final class Pacer {
     }
 
     private CompletableFuture<Reservation.Result> receive(Reservation whole, KeptSession in, int max, Duration wait) {
-        Reservation step = queues.reserve(queue, max, wait, in.id());
+        Reservation step = queues.reserve(queue, max, wait, HeldMessage.VISIBILITY, in.id());
         whole.onWithdrawal(step::withdraw);
         return step.result();
     }

@@ -168,9 +168,9 @@ public final class Queues implements QueueService, ClientQueues {
         return new QueueOp.Enqueue(messages, Optional.of(remember), nonce());
     }
 
-    /** See {@link LatestSend}. */
-    CompletableFuture<String> sendLatest(String queue, NewMessage message, CallOptions options) {
-        return new LatestSend(this, queue, message, calls.begin(options.timeout())).start();
+    /** Begins a call of several {@linkplain #step steps}. */
+    <T> Operation<T> begin(Duration timeout) {
+        return calls.begin(timeout);
     }
 
     private static String describe(List<NewMessage> messages) {
@@ -247,16 +247,14 @@ public final class Queues implements QueueService, ClientQueues {
     }
 
     /** Receives for a subscription. */
-    Reservation reserve(String queue, int max, Duration wait, String session) {
-        QueueRequest request = new QueueRequest.Dequeue(
-                max, wait.toMillis(), HeldMessage.VISIBILITY.toMillis(), session, Kind.RESERVING);
+    Reservation reserve(String queue, int max, Duration wait, Duration visibility, String session) {
+        QueueRequest request =
+                new QueueRequest.Dequeue(max, wait.toMillis(), visibility.toMillis(), session, Kind.RESERVING);
         long asked = calls.platform().nanos();
         // A client's link may be slow, so that a long message takes most of its visibility to arrive.
         boolean isClient = calls.port().status().memberState() == MemberState.CLIENT;
         Operation<Reservation.Result> call = calls.begin(
-                isClient
-                        ? HeldMessage.VISIBILITY
-                        : CallOptions.DEFAULT.timeout().plus(wait));
+                isClient ? visibility : CallOptions.DEFAULT.timeout().plus(wait));
         long id = call.send(
                 to(queue, request),
                 answer -> call.complete(new Reservation.Result(

@@ -95,7 +95,9 @@ public final class TypedQueue<T> implements MessageQueue<T> {
             Arguments.bytes("key", key, 1, MAX_KEY_BYTES);
             Arguments.millis("quiet", quiet, 0, QueueSettings.MAX_DELAY_MILLIS);
             Message<T> message = Message.of(value).group(key).delay(quiet);
-            return queues.sendLatest(name, encoded(send, message, CallOptions.DEFAULT), options);
+            return new LatestSend(
+                            queues, name, encoded(send, message, CallOptions.DEFAULT), queues.begin(options.timeout()))
+                    .start();
         });
     }
 
