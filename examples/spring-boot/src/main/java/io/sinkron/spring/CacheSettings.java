@@ -22,6 +22,7 @@ import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.env.Environment;
+import org.springframework.util.unit.DataSize;
 
 /**
  * The options of each cache. Each option comes from the first of these that sets it: the cache's own properties,
@@ -35,6 +36,9 @@ final class CacheSettings {
     private static final String CAFFEINE = "spring.cache.caffeine.spec";
     private static final String REDIS = "spring.cache.redis.time-to-live";
     private static final Duration LONGEST_LIFE = Duration.ofMillis(CacheConfig.MAX_TTL_MILLIS);
+
+    /** The feature level from which a cluster bounds caches. */
+    private static final int BOUNDED_LEVEL = 3;
 
     private final Map<String, CacheOptions> named;
     private final @Nullable CacheOptions defaults;
@@ -50,7 +54,7 @@ final class CacheSettings {
         binder.bind(CAFFEINE, String.class).ifBound(this::takeCaffeine);
         binder.bind(REDIS, Duration.class).ifBound(this::takeRedis);
         // Fails the start, and not the first call, for a wrong default.
-        var unused = config("defaults");
+        var unused = config("defaults", BOUNDED_LEVEL);
     }
 
     private void takeCaffeine(String spec) {
@@ -118,7 +122,8 @@ final class CacheSettings {
         return value != null || defaults == null ? value : option.apply(defaults);
     }
 
-    CacheConfig<String, Bytes> config(String cache) {
+    /** @param level the cluster's feature level, as far as this node knows it */
+    CacheConfig<String, Bytes> config(String cache, int level) {
         CacheConfig.Builder<String, Bytes> config = CacheConfig.builder(cache, Codec.utf8(), STORED);
         takenOver.forEach(option -> option.accept(config));
         if (defaults != null) {
@@ -126,6 +131,22 @@ final class CacheSettings {
         }
         if (named.containsKey(cache)) {
             apply("caches." + cache + ".", Objects.requireNonNull(named.get(cache)), config);
+        }
+        DataSize bound = option(cache, CacheOptions::maxStoredSize);
+        if (bound != null && level < BOUNDED_LEVEL) {
+            // The cluster would refuse every write of this cache, also the evictions.
+            LOG.warn(
+                    "Cache '{}' opens without its max-stored-size: this node doesn't know yet that the cluster has the"
+                            + " feature level {}. The bound applies once an instance has started at that level",
+                    cache,
+                    BOUNDED_LEVEL);
+        } else {
+            CacheOptions own = named.get(cache);
+            String at = own != null && own.maxStoredSize() != null ? "caches." + cache : "cache-defaults";
+            Property.set(
+                    at + ".max-stored-size",
+                    bound,
+                    size -> config.maxStoredBytes(size.toBytes()).build());
         }
         return config.build();
     }
@@ -145,10 +166,6 @@ final class CacheSettings {
                 at + "max-size",
                 options.maxSize(),
                 size -> config.maxBytes(size.toBytes()).build());
-        Property.set(
-                at + "max-stored-size",
-                options.maxStoredSize(),
-                size -> config.maxStoredBytes(size.toBytes()).build());
         Property.set(
                 at + "load-timeout",
                 options.loadTimeout(),

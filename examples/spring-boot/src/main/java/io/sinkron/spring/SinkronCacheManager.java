@@ -42,7 +42,8 @@ final class SinkronCacheManager implements CacheManager {
     private synchronized SinkronCache open(String name) {
         SinkronCache cache = caches.get(name);
         if (cache == null) {
-            CacheConfig<String, Bytes> config = settings.config(name);
+            CacheConfig<String, Bytes> config =
+                    settings.config(name, node.cluster().status().level());
             CacheValues values = new CacheValues(
                     name,
                     settings.<Class<?>>option(name, CacheOptions::type),

@@ -8,6 +8,9 @@ import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.release.Archives;
+import io.sinkron.release.Baselines;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -15,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.cache.CacheManager;
@@ -45,11 +49,11 @@ class CacheSettingsTest {
                 "sinkron.cache-defaults.values=local",
                 "sinkron.caches.own.max-entries=5",
                 "sinkron.caches.own.max-stored-size=1MB");
-        CacheConfig<?, ?> other = settings.config("other");
+        CacheConfig<?, ?> other = settings.config("other", 3);
         assertEquals(
                 List.of(Duration.ofSeconds(90), Duration.ofHours(2), 50),
                 List.of(other.timeToLive(), other.maxIdle(), other.maxEntries()));
-        CacheConfig<?, ?> own = settings.config("own");
+        CacheConfig<?, ?> own = settings.config("own", 3);
         assertEquals(
                 List.of(Duration.ofSeconds(90), 5, 1L << 20),
                 List.of(own.timeToLive(), own.maxEntries(), own.maxStoredBytes().orElseThrow()));
@@ -62,7 +66,7 @@ class CacheSettingsTest {
         try (Logs logs = new Logs()) {
             CacheConfig<?, ?> config = settings(
                             "spring.cache.caffeine.spec=expireAfterWrite=365d,softValues,maximumSize=7")
-                    .config("any");
+                    .config("any", 3);
             assertEquals(List.of(Duration.ofDays(30), 7), List.of(config.timeToLive(), config.maxEntries()));
             assertEquals(1, logs.with("WARN", "softValues").size(), logs::toString);
             assertEquals(1, logs.with("WARN", "their limit").size(), logs::toString);
@@ -110,6 +114,24 @@ class CacheSettingsTest {
                 assertEquals(Duration.ofSeconds(1), cache.config().timeToLive());
             }
             Apps.refused(List.of(node, "sinkron.caches.user.roles.time-to-live=1s"), "sinkron.caches[user.roles]");
+        }
+    }
+
+    @Test
+    void aBoundThatTheClusterDoesNotKnowYetLeavesTheCacheWorking(@TempDir Path directory) throws Exception {
+        Archives.unpack(Baselines.files(StoredEntries.ARCHIVE).get(0), directory);
+        try (Logs logs = new Logs();
+                var app = Apps.start(
+                        StoredEntries.Catalog.class,
+                        "sinkron.data-directory=" + directory,
+                        "sinkron.upgrade-delay=1h",
+                        "sinkron.caches.products.max-stored-size=1MB")) {
+            assertEquals(2, app.getBean(Sinkron.class).cluster().status().level());
+            StoredEntries.Catalog catalog = app.getBean(StoredEntries.Catalog.class);
+            catalog.evict("apple");
+            assertEquals(catalog.product("apple"), catalog.product("apple"));
+            assertEquals(List.of("product apple"), catalog.loads());
+            assertEquals(1, logs.with("WARN", "max-stored-size").size(), logs::toString);
         }
     }
 
