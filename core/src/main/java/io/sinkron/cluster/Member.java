@@ -1,10 +1,12 @@
 package io.sinkron.cluster;
 
 import io.sinkron.NodeId;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.common.Release;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
@@ -14,12 +16,16 @@ import java.util.TreeMap;
  * @param incarnation which start of it
  * @param weight its share of the ring relative to the others, 0 to 100. A member of weight 0 owns no queue and is the home of no line: it is about to
  *     stop, or to leave the group
- * @param metadata what its application says of it, see {@link ClusterMember#metadata}; and its {@link #release}
+ * @param metadata what its application says of it, see {@link ClusterMember#metadata}; its {@link #release}; and
+ *     its {@link #clockGapMillis}
  * @param level the highest feature level that its release knows, at least 1
  */
 public record Member(NodeId id, long incarnation, int weight, Map<String, String> metadata, int level) {
     /** The greatest weight. */
     public static final int MAX_WEIGHT = 100;
+
+    /** The entry of the metadata that has {@link #clockGapMillis}. It is absent until the gap first exceeds a minute. */
+    public static final String CLOCK_GAP_KEY = "sinkron.clock-gap";
 
     /**
      * Rejects missing parts and a weight out of range.
@@ -53,6 +59,22 @@ public record Member(NodeId id, long incarnation, int weight, Map<String, String
     public String release() {
         // Releases 0.1.0 and 0.2.0 don't name themselves, but each has a feature level of its own.
         return metadata.getOrDefault(Release.METADATA_KEY, "0." + level + ".0");
+    }
+
+    /**
+     * Returns how far its wall clock is ahead of the cluster's time, to about a minute. Add it to
+     * {@link NodeStatus#clusterTimeMillis} for the time that the member's machine shows.
+     *
+     * @return milliseconds, negative for a clock that is behind; empty if its release doesn't tell
+     */
+    public OptionalLong clockGapMillis() {
+        try {
+            return level < FeatureLevel.V3
+                    ? OptionalLong.empty()
+                    : OptionalLong.of(Long.parseLong(metadata.getOrDefault(CLOCK_GAP_KEY, "0")));
+        } catch (NumberFormatException applicationsOwn) {
+            return OptionalLong.empty();
+        }
     }
 
     /** {@return whether it has a share of the ring} */

@@ -34,6 +34,7 @@ public sealed interface Input
                 Input.Stored,
                 Input.StoreReached,
                 Input.StoreTroubles,
+                Input.ClockGap,
                 Input.MemoryServer {
     /** A client has given up its call. The call is still completed when its result is known. */
     record Cancel(long call) implements Input {}
@@ -104,6 +105,9 @@ public sealed interface Input
 
     /** The stores of queues and caches have these findings, which the member's clients list too. */
     record StoreTroubles(List<Finding> troubles) implements Input {}
+
+    /** The wall clock is this far ahead of the cluster's time; negative if it is behind. */
+    record ClockGap(long millis) implements Input {}
 
     /** Names the server of the external main memory, before the node's first turn. */
     record MemoryServer(String server) implements Input {}

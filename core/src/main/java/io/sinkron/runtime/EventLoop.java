@@ -92,6 +92,7 @@ public final class EventLoop extends Loop<Node> implements Driver {
             parts.memoryStore()
                     .ifPresent(store -> node.step(new Input.MemoryServer(store.server()), SystemClock.nanos()));
             EventLoop loop = new EventLoop(parts, platform, node);
+            node.step(new Input.ClockGap(loop.clockGap.aheadMillis()), SystemClock.nanos());
             loop.log.starts(parts.cluster(), recovered);
             loop.begin(recovered.incarnation(), recovered.hardState().cluster());
             return loop;
@@ -193,6 +194,7 @@ public final class EventLoop extends Loop<Node> implements Driver {
         clocksComparedNanos = SystemClock.nanos();
         if (status.isLeaseValid(clocksComparedNanos)) {
             clockGap.observe(wallMillis, status.clusterTimeMillis());
+            node.step(new Input.ClockGap(wallMillis - status.clusterTimeMillis()), clocksComparedNanos);
         }
     }
 

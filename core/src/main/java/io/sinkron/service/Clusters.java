@@ -106,6 +106,7 @@ public final class Clusters implements ClusterService {
     private static Map<String, String> metadata(Member member) {
         Map<String, String> own = new TreeMap<>(member.metadata());
         own.remove(Release.METADATA_KEY);
+        own.remove(Member.CLOCK_GAP_KEY);
         return Collections.unmodifiableMap(own);
     }
 

@@ -572,7 +572,7 @@ public final class ViewKeeper {
             if (member.incarnation() > self.incarnation()) {
                 self = member;
                 installedEpoch = -1;
-            } else if (!isHeard || !member.isOwner()) {
+            } else if (!isHeard || !member.isOwner() || self.isOwner()) {
                 self = member;
             }
             isHeard = true;

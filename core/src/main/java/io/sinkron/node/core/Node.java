@@ -323,6 +323,8 @@ public final class Node implements Machine {
             leaderLink.storeReached(store.place());
         } else if (input instanceof Input.StoreTroubles stores) {
             clients.storesHave(stores.troubles());
+        } else if (input instanceof Input.ClockGap gap) {
+            leaderLink.clockGapIs(gap.millis());
         } else if (input instanceof Input.MemoryServer memory) {
             memoryServers.begin(memory.server());
         } else if (input instanceof Input.PublishLocks) {

@@ -17,8 +17,10 @@ import io.sinkron.node.log.ClusterClock;
 import io.sinkron.node.log.Reads;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -28,6 +30,9 @@ import java.util.function.BooleanSupplier;
 public final class LeaderLink {
     /** How long the read for a keepalive may take; the keepalive is repeated meanwhile. */
     private static final long READ_NANOS = 1_000_000_000;
+
+    /** Each announcement changes the view, so the wall clock must move this far for one. */
+    private static final long CLOCK_STEP_MILLIS = 60_000;
 
     private Member self;
     private final LeaseHolder lease;
@@ -118,6 +123,15 @@ public final class LeaderLink {
 
     public Set<Setting> reachedStores() {
         return reached;
+    }
+
+    /** Tells all nodes through the view how far this node's wall clock is ahead of the cluster's time. */
+    public void clockGapIs(long millis) {
+        if (Math.abs(millis - self.clockGapMillis().orElse(millis)) > CLOCK_STEP_MILLIS) {
+            Map<String, String> metadata = new TreeMap<>(self.metadata());
+            metadata.put(Member.CLOCK_GAP_KEY, Long.toString(millis));
+            self = new Member(self.id(), self.incarnation(), self.weight(), metadata, self.level());
+        }
     }
 
     /** Asks for no share of the ring any more, because this node is about to stop. */

@@ -2,6 +2,7 @@ package io.sinkron.spring;
 
 import io.sinkron.Sinkron;
 import java.lang.annotation.Annotation;
+import java.time.Clock;
 import java.util.List;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -45,7 +46,7 @@ final class AnnotationConfiguration {
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static Advisor sinkronRunOnceAdvisor(ApplicationContext context) {
-        return advisor(RunOnce.class, new RunOnceInterceptor(context, node(context)), ORDER);
+        return advisor(RunOnce.class, new RunOnceInterceptor(context, node(context), Clock.systemUTC()), ORDER);
     }
 
     @Bean

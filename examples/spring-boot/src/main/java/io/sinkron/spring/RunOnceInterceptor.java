@@ -10,6 +10,7 @@ import io.sinkron.lock.LockService;
 import io.sinkron.lock.LockTimeoutException;
 import io.sinkron.lock.NotHolderException;
 import io.sinkron.lock.SessionExpiredException;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
@@ -42,6 +43,7 @@ final class RunOnceInterceptor implements MethodInterceptor {
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final Supplier<Sinkron> node;
+    private final Clock clock;
     private final Observations observations;
     private final Function<MethodInvocation, ScheduledJob> jobs;
 
@@ -55,8 +57,9 @@ final class RunOnceInterceptor implements MethodInterceptor {
         UNAVAILABLE
     }
 
-    RunOnceInterceptor(ApplicationContext context, Supplier<Sinkron> node) {
+    RunOnceInterceptor(ApplicationContext context, Supplier<Sinkron> node, Clock clock) {
         this.node = node;
+        this.clock = clock;
         this.observations = new Observations(context);
         this.jobs = AnnotatedMethod.byCall(RunOnce.class, AttributeResolver.of(context), ScheduledJob::of);
     }
@@ -79,7 +82,7 @@ final class RunOnceInterceptor implements MethodInterceptor {
     @Override
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
         ScheduledJob job = jobs.apply(call);
-        Run run = new Run(call, job, job.tick(System.currentTimeMillis()));
+        Run run = new Run(call, job, job.tick(clock.millis()));
         Observation observation = observations.job(job.name());
         observation.observeChecked(() -> {
             try {
@@ -161,7 +164,7 @@ final class RunOnceInterceptor implements MethodInterceptor {
         }
 
         private void attempt() {
-            Instant members = MemberClocks.median(node.get().cluster().status(), System.currentTimeMillis());
+            Instant members = MemberClocks.median(node.get().cluster().status(), clock.millis());
             if (tick.isAfter(members.plus(MAX_LEAD))) {
                 // No other instance could run the job until that time has come.
                 outcome = Outcome.AHEAD;
@@ -181,7 +184,7 @@ final class RunOnceInterceptor implements MethodInterceptor {
 
         /** Whether a call goes on waiting for another instance, whose job may still fail. */
         private boolean waitsOn() {
-            return schedule.attempts().isPresent() && schedule.tick(System.currentTimeMillis()) <= tick.toEpochMilli();
+            return schedule.attempts().isPresent() && schedule.tick(clock.millis()) <= tick.toEpochMilli();
         }
 
         private void attemptUntilDone(JobAttempts attempts) {

@@ -9,8 +9,12 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
+import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.SinkronException;
+import io.sinkron.cluster.Member;
+import io.sinkron.cluster.NodeStatus;
+import io.sinkron.cluster.View;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.NotHolderException;
@@ -20,24 +24,30 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.ApplicationContext;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
@@ -250,6 +260,73 @@ class RunOnceTest {
                     NotHolderException.class, () -> app.getBean(Invoices.class).write(robbed));
             assertEquals(2, runs.get());
             assertEquals(1, logs.with("Job 'invoices'", "up after 2 attempts").size(), logs::toString);
+        }
+    }
+
+    static class Minutely {
+        @Scheduled(fixedRate = 60_000)
+        @RunOnce("minutely")
+        public void run(Runnable work) {
+            work.run();
+        }
+    }
+
+    private static Minutely withClock(ApplicationContext app, Sinkron node, Duration ahead) {
+        ProxyFactory proxy = new ProxyFactory(new Minutely());
+        proxy.addAdvice(new RunOnceInterceptor(app, () -> node, Clock.offset(Clock.systemUTC(), ahead)));
+        return (Minutely) proxy.getProxy();
+    }
+
+    @Test
+    void aTickFarAheadOfTheMembersClocksIsRefusedAndStopsNoLaterRun() {
+        try (TestCluster cluster = TestCluster.start(3);
+                var app = Apps.start(cluster.addClient("shop"));
+                Logs logs = new Logs()) {
+            for (String wrong : List.of("shop", "n1")) {
+                withClock(app, cluster.node(wrong), Duration.ofHours(1)).run(Assertions::fail);
+            }
+            assertEquals(2, logs.with("WARN", "ahead of the members' clocks").size(), logs::toString);
+            AtomicInteger runs = new AtomicInteger();
+            withClock(app, cluster.node("shop"), Duration.ofMinutes(2)).run(runs::incrementAndGet);
+            assertEquals(1, runs.get());
+        }
+    }
+
+    @Test
+    void theMembersClocksCountAndNotTheClustersTime() {
+        try (Sinkron node = Sinkron.inMemory()) {
+            NodeStatus own = node.cluster().status();
+            long day = Duration.ofDays(1).toMillis();
+            List<Member> members = Stream.of("a", "b", "c")
+                    .map(name -> new Member(
+                            NodeId.of(name),
+                            1,
+                            1,
+                            name.equals("c") ? Map.of() : Map.of(Member.CLOCK_GAP_KEY, "" + day),
+                            3))
+                    .toList();
+            View view = new View(1, members);
+            NodeStatus seen = new NodeStatus(
+                    own.self(),
+                    1,
+                    own.role(),
+                    own.leader(),
+                    1,
+                    1,
+                    1,
+                    view,
+                    view,
+                    own.group(),
+                    own.memberState(),
+                    own.settings(),
+                    3,
+                    own.state(),
+                    Set.of(),
+                    Set.of(),
+                    0,
+                    1_000,
+                    0);
+            assertEquals(Instant.ofEpochMilli(1_000 + day), MemberClocks.median(seen, 7));
         }
     }
 
