@@ -8,12 +8,15 @@ import io.sinkron.common.Command;
 import io.sinkron.common.Command.CommandBody;
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.common.FeatureLevel;
+import io.sinkron.formats.Golden;
 import io.sinkron.machine.cluster.ClusterCommand.AgeSessions;
 import io.sinkron.machine.cluster.ClusterCommand.ConfirmSessions;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.StoredSnapshot;
 import io.sinkron.wire.CommandWire;
+import io.sinkron.wire.WireReader;
+import io.sinkron.wire.WireWriter;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
@@ -62,6 +65,22 @@ class UnconfirmedSessionsTest {
         apply(2, new AgeSessions(2, 9_999, 300));
         apply(4, new AgeSessions(3, 9_999, 300));
         assertEquals(OptionalLong.of(5_300), left("s0"));
+    }
+
+    @Test
+    void theirRecordIsFrozen() throws Exception {
+        openAndAge(2);
+        WireWriter out = new WireWriter();
+        state.unconfirmed().write(out, StateImage.UNCONFIRMED, () -> {});
+        Golden golden = new Golden("unconfirmed-sessions");
+        golden.add("record", out.toByteArray());
+        golden.check((name, bytes, level) -> {
+            WireReader in = new WireReader(Bytes.wrap(bytes));
+            assertEquals(StateImage.UNCONFIRMED, in.u8());
+            UnconfirmedSessions read = new UnconfirmedSessions();
+            read.load(in);
+            assertEquals(state.unconfirmed().content(), read.content());
+        });
     }
 
     @ParameterizedTest
