@@ -1,6 +1,8 @@
 package io.sinkron;
 
+import io.sinkron.cluster.Configuration;
 import io.sinkron.cluster.Server;
+import io.sinkron.machine.raft.ConfigurationFormat;
 import io.sinkron.node.state.RecoveredCluster;
 import io.sinkron.spi.Disk;
 import io.sinkron.spi.LogBatch;
@@ -8,11 +10,14 @@ import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
 import io.sinkron.spi.StoredSnapshot;
 import io.sinkron.spi.StoredSnapshot.SnapshotSink;
+import io.sinkron.wal.FileDisk;
 import io.sinkron.wal.FileLogOptions;
 import io.sinkron.wal.FileLogStore;
 import io.sinkron.wal.LogInspector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Iterator;
 import java.util.List;
@@ -123,6 +128,54 @@ public final class ClusterRecovery {
             store.saveSnapshot(snapshot, snapshot.index());
             return plan(owner.node(), made);
         }
+    }
+
+    /**
+     * Returns the address of the member that a data directory belongs to, by the last membership in its log. It tells
+     * whether a node has joined a cluster after the start options were written. Changes no file of the log.
+     *
+     * @param directory a data directory, which need not exist
+     * @param cluster the cluster's name
+     * @param node the node's name
+     * @return the address, which is empty for a transport without addresses; nothing if the directory has no log, is in
+     *     use, belongs to another node, or says that the node is no member
+     * @throws IOException if the log is damaged or can't be read
+     */
+    public static Optional<String> memberAddress(Path directory, String cluster, NodeId node) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return Optional.empty();
+        }
+        try (Disk disk = FileDisk.open(directory)) {
+            if (!LogInspector.isLog(disk) || !takesLock(disk)) {
+                return Optional.empty();
+            }
+        }
+        try (LogInspector.Contents log = LogInspector.open(FileDisk.open(directory))) {
+            Configuration last = lastMembership(log);
+            return log.owner().equals(new DirectoryOwner(node, cluster).toString()) && last.contains(node)
+                    ? Optional.of(last.addresses().getOrDefault(node, ""))
+                    : Optional.empty();
+        } catch (UncheckedIOException unreadable) {
+            throw unreadable.getCause();
+        }
+    }
+
+    private static boolean takesLock(Disk disk) {
+        try {
+            disk.lock();
+            return true;
+        } catch (IOException inUse) {
+            return false;
+        }
+    }
+
+    private static Configuration lastMembership(LogInspector.Contents log) {
+        Bytes last = log.recovered().snapshot().map(StoredSnapshot::config).orElse(Bytes.EMPTY);
+        for (Iterator<LogEntry> entries = log.entries(); entries.hasNext(); ) {
+            LogEntry entry = entries.next();
+            last = entry.kind() == LogEntry.Kind.CONFIG ? entry.payload() : last;
+        }
+        return last.isEmpty() ? Configuration.EMPTY : ConfigurationFormat.decode(last);
     }
 
     private static DirectoryOwner owner(Disk disk, LogInspector.Contents contents) throws IOException {

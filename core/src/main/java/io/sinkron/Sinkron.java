@@ -614,6 +614,9 @@ public final class Sinkron implements AutoCloseable {
          * autoscaled StatefulSet have one configuration, and scaling never touches the majority. The client connects to
          * those members. It ignores the log, the stores, and the options that only members have.
          *
+         * <p>The {@link #dataDirectory} decides first. A node whose log says that it has joined the cluster starts as
+         * that member, at the address in its log.
+         *
          * <pre>{@code
          * builder.node(System.getenv("HOSTNAME")).members("shop-0=…,shop-1=…,shop-2=…").clientIfNotMember()
          * }</pre>
@@ -957,20 +960,42 @@ public final class Sinkron implements AutoCloseable {
          */
         public Sinkron start() throws IOException {
             if (isClientIfNotMember && !isJoining && node != null && !peers.isEmpty() && !peers.containsKey(node)) {
-                return startClient(node);
+                Optional<String> address = joinedAt(node);
+                if (address.isEmpty()) {
+                    return startClient(node);
+                }
+                peers.put(node, address.get());
+                isJoining = true;
+                isClientIfNotMember = false;
             }
             Parts parts;
             try {
                 parts = parts();
             } catch (IOException | RuntimeException | Error refused) {
-                Stream.<AutoCloseable>of(transport, logStore, queueStore, memoryStore)
-                        .filter(Objects::nonNull)
-                        .forEach(EventLoop::close);
+                closeParts();
                 throw refused;
             }
             SystemPlatform platform =
                     new SystemPlatform("sinkron-" + parts.options().self());
             return over(EventLoop.start(parts, platform), parts.options(), platform, callbacks, sessionTtl);
+        }
+
+        private void closeParts() {
+            Stream.<AutoCloseable>of(transport, logStore, queueStore, memoryStore)
+                    .filter(Objects::nonNull)
+                    .forEach(EventLoop::close);
+        }
+
+        /** Returns the node's address if its data directory is that of a member. */
+        private Optional<String> joinedAt(NodeId name) throws IOException {
+            try {
+                return directory == null || logStore != null
+                        ? Optional.empty()
+                        : ClusterRecovery.memberAddress(directory, cluster, name);
+            } catch (IOException | RuntimeException refused) {
+                closeParts();
+                throw refused;
+            }
         }
 
         private Sinkron startClient(NodeId name) throws IOException {

@@ -1,5 +1,6 @@
 package io.sinkron.spring;
 
+import io.sinkron.ClusterRecovery;
 import io.sinkron.NodeId;
 import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
@@ -44,6 +45,9 @@ final class NodeStarter {
     private final boolean hasMembers;
     private final boolean hasServers;
 
+    /** The address of a node that has joined later and is not among the members; null for all others. */
+    private @Nullable String joinedAt;
+
     NodeStarter(SinkronProperties properties) {
         this.set = properties;
         this.name = Objects.requireNonNullElse(properties.node(), "");
@@ -80,7 +84,18 @@ final class NodeStarter {
     }
 
     private boolean isClient() {
-        return hasServers || (set.clientIfNotMember() && !isMember());
+        return hasServers || (set.clientIfNotMember() && !isMember() && joinedAt == null);
+    }
+
+    /** Returns the address of a node outside of the members whose data directory says that it has joined; else null. */
+    private @Nullable String joinedAt(File directory) {
+        try {
+            String cluster = Objects.requireNonNullElse(set.cluster(), "sinkron");
+            return ClusterRecovery.memberAddress(directory.toPath(), cluster, NodeId.of(name))
+                    .orElse(null);
+        } catch (IOException unreadable) {
+            throw Property.wrong("data-directory", String.valueOf(unreadable.getMessage()));
+        }
     }
 
     private boolean isMember() {
@@ -117,10 +132,11 @@ final class NodeStarter {
                     "node",
                     "'" + name + "' is not among sinkron.members; add it there, or set sinkron.client-if-not-member");
         }
+        File directory = set.dataDirectory();
         if (set.clientIfNotMember()) {
             builder.clientIfNotMember();
+            joinedAt = directory == null || isMember() ? null : joinedAt(directory);
         }
-        File directory = set.dataDirectory();
         if (isClient()) {
             builder.transport(transport());
             return;
@@ -167,6 +183,10 @@ final class NodeStarter {
         Property.set("bind", bind, NettyTransportOptions::address);
         Map<NodeId, String> members = checked("members", set.members()).stream()
                 .collect(Collectors.toMap(member -> NodeId.of(name(member)), NodeStarter::address));
+        if (joinedAt != null && !joinedAt.isEmpty()) {
+            members = new HashMap<>(members);
+            members.put(NodeId.of(name), joinedAt);
+        }
         NettyTransportOptions options = NettyTransportOptions.ofTexts(bind, members);
         return new NettyTransport(tls.map(options::withTls).orElse(options));
     }

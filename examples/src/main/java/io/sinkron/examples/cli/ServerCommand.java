@@ -1,5 +1,6 @@
 package io.sinkron.examples.cli;
 
+import io.sinkron.ClusterRecovery;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.examples.http.HttpLimits;
@@ -11,12 +12,15 @@ import io.sinkron.examples.server.ServerNode;
 import io.sinkron.examples.server.StartException;
 import io.sinkron.redis.RedisOptions;
 import io.sinkron.transport.netty.TlsOptions;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
@@ -250,8 +254,28 @@ final class ServerCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "Options '--client-if-not-member' and '--join' exclude each other: a node that joins is a member");
         }
-        boolean isClient = clientIfNotMember && !peers.addresses().containsKey(self);
-        return isClient ? new NodeConfig.Client(List.copyOf(peers.addresses().values())) : member(self);
+        if (!clientIfNotMember || peers.addresses().containsKey(self)) {
+            return member(self, peers.addresses(), join);
+        }
+        Optional<String> joinedAt = joinedAt(self);
+        if (joinedAt.isEmpty()) {
+            return new NodeConfig.Client(List.copyOf(peers.addresses().values()));
+        }
+        SortedMap<NodeId, HostPort> all = new TreeMap<>(peers.addresses());
+        joinedAt.filter(address -> !address.isEmpty()).ifPresent(address -> all.put(self, HostPort.parse(address)));
+        return member(self, all, true);
+    }
+
+    /** Returns the node's address if its data directory says that it has joined the cluster. */
+    private Optional<String> joinedAt(NodeId self) {
+        try {
+            return dataDirectory == null
+                    ? Optional.empty()
+                    : ClusterRecovery.memberAddress(dataDirectory, cluster, self);
+        } catch (IOException unreadable) {
+            throw new ParameterException(
+                    spec.commandLine(), "Invalid value for option '--data-dir': " + unreadable.getMessage());
+        }
     }
 
     private NodeConfig.Client client() {
@@ -270,14 +294,14 @@ final class ServerCommand implements Callable<Integer> {
         return new NodeConfig.Client(servers);
     }
 
-    private NodeConfig.Member member(NodeId self) {
+    private NodeConfig.Member member(NodeId self, SortedMap<NodeId, HostPort> addresses, boolean joins) {
         require(dataDirectory, "--data-dir=DIR");
-        if (join && bind == null && !peers.addresses().containsKey(self)) {
+        if (joins && bind == null && !addresses.containsKey(self)) {
             throw new ParameterException(
                     spec.commandLine(),
                     "Missing option '--bind': with --join, '" + id + "' need not be among --peers, and isn't");
         }
-        if (!join && !peers.addresses().containsKey(self)) {
+        if (!joins && !addresses.containsKey(self)) {
             throw new ParameterException(
                     spec.commandLine(),
                     "Invalid value for option '--id': '" + id + "' is not among --peers "
@@ -293,10 +317,10 @@ final class ServerCommand implements Callable<Integer> {
                                 + " is negative, or more than ten years");
             }
         }
-        HostPort listen = bind == null ? peers.addresses().get(self) : bind;
+        HostPort listen = bind == null ? addresses.get(self) : bind;
         return new NodeConfig.Member(
-                peers.addresses(),
-                join,
+                addresses,
+                joins,
                 listen,
                 dataDirectory,
                 Optional.ofNullable(redis).map(RedisUri::text),

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.BadRequestException;
+import io.sinkron.ClusterRecovery;
 import io.sinkron.Codec;
 import io.sinkron.Metrics;
 import io.sinkron.NodeId;
@@ -24,16 +25,20 @@ import io.sinkron.spi.VersionRange;
 import io.sinkron.wire.ClientWire;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The public API of clients, with real threads. */
 @Timeout(120)
@@ -84,6 +89,44 @@ class ClientApiTest {
         while (!condition.getAsBoolean()) {
             Thread.sleep(5);
         }
+    }
+
+    private Sinkron podOn(Path directory, String name) throws IOException {
+        Sinkron pod = kept(Sinkron.builder()
+                .node(name)
+                .peers(List.of("n1"))
+                .clientIfNotMember()
+                .transport(network.transport(NodeId.of(name)))
+                .dataDirectory(directory)
+                .start());
+        pod.awaitReady(PATIENCE);
+        return pod;
+    }
+
+    @Test
+    @Tag("slow")
+    void theDataDirectoryDecidesWhetherAPodIsAMember(@TempDir Path directory) throws Exception {
+        Sinkron founder = member();
+        NodeId n2 = NodeId.of("n2");
+        Sinkron joined = kept(Sinkron.builder()
+                .node(n2.value())
+                .join("n1=h:1,n2=h:2")
+                .transport(network.transport(n2))
+                .dataDirectory(directory)
+                .start());
+        founder.cluster().addVoter("n2", "h:2");
+        joined.awaitReady(PATIENCE);
+        assertTrue(podOn(directory, "busy").isClient(), "the directory is in use");
+        joined.close();
+        assertTrue(podOn(directory, "other").isClient(), "the directory is another node's");
+        assertEquals(Optional.of("h:2"), ClusterRecovery.memberAddress(directory, "sinkron", n2));
+
+        Sinkron again = podOn(directory, "n2");
+        assertFalse(again.isClient());
+        founder.cluster().remove("n2");
+        await(() -> !again.cluster().status().group().contains(n2));
+        again.close();
+        assertTrue(podOn(directory, "n2").isClient(), "the node was removed");
     }
 
     @Test
