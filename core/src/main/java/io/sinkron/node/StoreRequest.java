@@ -39,8 +39,14 @@ public sealed interface StoreRequest {
      * {@link io.sinkron.machine.cache.MemoryTable.MemoryCommand.Executed}.
      *
      * @param clusterMillis the cluster's time, for an external store; 0 if it isn't known
+     * @param isUrgent whether the next view waits for them: see {@link io.sinkron.spi.MemoryStore#save}
      */
-    record Memory(List<MemoryOp> operations, long clusterMillis) implements StoreRequest {
+    record Memory(List<MemoryOp> operations, long clusterMillis, boolean isUrgent) implements StoreRequest {
+        /** Creates a request that a full store may refuse. */
+        public Memory(List<MemoryOp> operations, long clusterMillis) {
+            this(operations, clusterMillis, false);
+        }
+
         /** Creates a request without a time. */
         public Memory(List<MemoryOp> operations) {
             this(operations, 0);

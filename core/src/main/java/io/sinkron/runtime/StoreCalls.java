@@ -102,7 +102,9 @@ final class StoreCalls {
             return queueStore().execute(of.queue(), of.epoch(), of.operations()).thenApply(QueueReply.Executed::new);
         } else if (request instanceof StoreRequest.Memory of) {
             MemoryStore store = memoryStore.orElseThrow();
-            return store.execute(of.operations(), of.clusterMillis())
+            return (of.isUrgent()
+                            ? store.save(of.operations(), of.clusterMillis())
+                            : store.execute(of.operations(), of.clusterMillis()))
                     .thenApply(answers -> new StoreAnswer.FromServer(store.server(), answers));
         } else if (request instanceof StoreRequest.QueueNames) {
             return queueStore().queues().thenApply(StoreAnswer.Names::new);

@@ -43,6 +43,20 @@ public interface MemoryStore extends Adapter, AutoCloseable {
     }
 
     /**
+     * Does operations as {@link #execute(List, long)} does, but goes beyond the store's limit of memory if it can. A member calls this
+     * while the view changes, with values that were acknowledged and have lost their second copy. Until they are stored,
+     * no member can take over the lost member's queues or remove cache entries, and so make room. The members' own
+     * capacity bounds these values.
+     *
+     * @param operations from 1 on, on any keys
+     * @param clusterMillis the cluster's time at this call or shortly before; 0 if the caller has none
+     * @return one answer for each operation, in order
+     */
+    default CompletionStage<List<MemoryAnswer>> save(List<MemoryOp> operations, long clusterMillis) {
+        return execute(operations, clusterMillis);
+    }
+
+    /**
      * Names the keys that there are, tombstones included, a page at a time. The pages from the first cursor to the last name every key that was there all the time; a key may be
      * named twice.
      *

@@ -79,12 +79,22 @@ final class RedisMemoryStore implements MemoryStore {
     /** Without a cluster's time, the expiries are times of this machine's wall clock. */
     @Override
     public CompletionStage<List<MemoryAnswer>> execute(List<MemoryOp> operations, long clusterMillis) {
+        return execute(operations, clusterMillis, false);
+    }
+
+    @Override
+    public CompletionStage<List<MemoryAnswer>> save(List<MemoryOp> operations, long clusterMillis) {
+        return execute(operations, clusterMillis, true);
+    }
+
+    private CompletionStage<List<MemoryAnswer>> execute(
+            List<MemoryOp> operations, long clusterMillis, boolean isUrgent) {
         StoreException refusal = refusal();
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
         List<RedisChannel.Call> calls =
-                operations.stream().map(op -> call(op, clusterMillis)).toList();
+                operations.stream().map(op -> call(op, clusterMillis, isUrgent)).toList();
         RedisChannel channel = routes.memory(shared);
         Object connection = channel.connection();
         List<CompletableFuture<List<Object>>> replies = channel.runAll(calls).stream()
@@ -241,7 +251,7 @@ final class RedisMemoryStore implements MemoryStore {
         }
     }
 
-    private RedisChannel.Call call(MemoryOp op, long clusterMillis) {
+    private RedisChannel.Call call(MemoryOp op, long clusterMillis, boolean isUrgent) {
         if (op instanceof MemoryOp.Sweep sweep) {
             return sweep(sweep);
         }
@@ -261,12 +271,10 @@ final class RedisMemoryStore implements MemoryStore {
             arguments.add(
                     ascii(value.deleted() ? "deleted" : CacheKeys.isGenerationKey(op.key()) ? "descriptor" : "stored"));
             arguments.add(encode(value));
-            arguments.add(ascii(
-                    !value.deleted()
-                            ? ""
-                            : (value.isDead() ? "d" : "")
-                                    + (value.isMarked() ? "m" : "")
-                                    + (value.isEvicted() ? "e" : "")));
+            String ofTombstone = !value.deleted()
+                    ? ""
+                    : (value.isDead() ? "d" : "") + (value.isMarked() ? "m" : "") + (value.isEvicted() ? "e" : "");
+            arguments.add(ascii(ofTombstone + (isUrgent ? "u" : "")));
         }
         byte[] key = ByteBuffer.allocate(prefix.length + op.key().size())
                 .put(prefix)

@@ -56,8 +56,8 @@ if tonumber(ARGV[3]) <= tonumber(version) then
   return { 'k', version } -- kept: 's' says that this call has written, which RedisMemoryStore relies on
 end
 
-if version ~= '0' and ARGV[5] ~= 'stored' then
-  -- Removing a key and emptying a cache must pass in a full Redis, as a read does: they make room.
+if version ~= '0' and ARGV[5] ~= 'stored' or string.find(ARGV[7], 'u') then
+  -- Removing a key and emptying a cache must pass in a full Redis, as a read does: they make room. So must a write with the letter u, for which a view waits.
   redis.call('HDEL', KEYS[2], '')
 end
 redis.call('HSET', KEYS[1], 'version', ARGV[3], 'value', ARGV[6])

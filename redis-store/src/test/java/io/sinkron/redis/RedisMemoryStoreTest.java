@@ -12,6 +12,7 @@ import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
 import io.sinkron.spi.MemoryStore;
 import io.sinkron.spi.MemoryValue;
+import io.sinkron.spi.StoreException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -207,10 +208,16 @@ class RedisMemoryStoreTest {
         try (RedisProcess redis = RedisProcess.start("maxmemory", "1", "maxmemory-policy", "noeviction");
                 RedisStores full = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT)) {
             MemoryOp write = new MemoryOp.PutIfNewer(KEY, 1, value(1, false, 0));
-            assertFalse(failureOf(full.memoryStore().execute(List.of(write))).isMaybeApplied());
+            StoreException refusal = failureOf(full.memoryStore().execute(List.of(write)));
+            assertFalse(refusal.isMaybeApplied());
+            assertTrue(refusal.isFull(), refusal.getMessage());
             assertEquals(
                     List.of(new MemoryAnswer.Fetched(MemoryValue.ABSENT)),
                     await(full.memoryStore().execute(List.of(new MemoryOp.GetFenced(KEY, 1)))));
+            assertEquals(
+                    List.of(new MemoryAnswer.Stored(1)),
+                    await(full.memoryStore().save(List.of(write), 0)),
+                    "a view waits for this write");
         }
     }
 

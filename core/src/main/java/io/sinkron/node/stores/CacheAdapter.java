@@ -14,6 +14,7 @@ import io.sinkron.machine.cache.CacheRequest.ListKeys;
 import io.sinkron.machine.cache.Lender;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.cache.MemoryTrimmer;
+import io.sinkron.node.Asker;
 import io.sinkron.node.Call;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.node.Outputs;
@@ -116,6 +117,7 @@ final class CacheAdapter implements Service {
 
     private void placeChanged(ReplicatedState state) {
         cache.applied(state.level(), state.stampMillis());
+        batches.isRefusing(false);
         if (!stores.isMoving(PLACE)) {
             heldBack.forEach(batches::add);
             heldBack.clear();
@@ -164,7 +166,14 @@ final class CacheAdapter implements Service {
         }
         for (MemoryBatches.Batch batch : batches.take()) {
             long[] numbers = batch.numbers();
-            stores.ask(batch.request(), (answer, at) -> answered(numbers, isOutside, answer, at), now);
+            boolean mayFill = isOutside && batch.operations().stream().anyMatch(MemoryBatches::isGrowing);
+            Asker asker = (answer, at) -> {
+                if (mayFill) {
+                    batches.isRefusing(answer instanceof StoreAnswer.Failed);
+                }
+                answered(numbers, isOutside, answer, at);
+            };
+            stores.ask(new StoreRequest.Memory(batch.operations()), asker, now);
         }
         return !effects.isEmpty() || survey.isPresent();
     }

@@ -1,7 +1,7 @@
 package io.sinkron.node.stores;
 
+import io.sinkron.common.CacheKeys;
 import io.sinkron.machine.cache.CacheEffect;
-import io.sinkron.node.StoreRequest;
 import io.sinkron.spi.MemoryOp;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,9 +19,10 @@ final class MemoryBatches {
     private final OpenBatch reads = new OpenBatch();
     private final OpenBatch writes = new OpenBatch();
     private final List<Batch> full = new ArrayList<>();
+    private boolean isRefusing;
 
     /** A batch to perform, with the numbers that the cache has given its operations. */
-    record Batch(long[] numbers, StoreRequest.Memory request) {}
+    record Batch(long[] numbers, List<MemoryOp> operations) {}
 
     private static final class OpenBatch {
         private final List<Long> numbers = new ArrayList<>();
@@ -29,8 +30,25 @@ final class MemoryBatches {
         private long bytes;
     }
 
+    /**
+     * Sets whether the store has refused a write. A batch fails as a whole, so operations that make room then go alone,
+     * and don't wait for the values that a full store refuses.
+     */
+    void isRefusing(boolean refuses) {
+        isRefusing = refuses;
+    }
+
+    /** Whether the operation stores a value, rather than reading or removing one. */
+    static boolean isGrowing(MemoryOp op) {
+        return op instanceof MemoryOp.PutIfNewer put && !put.value().deleted() && !CacheKeys.isGenerationKey(op.key());
+    }
+
     void add(CacheEffect.Memory operation) {
         MemoryOp op = operation.op();
+        if (isRefusing && !(op instanceof MemoryOp.GetFenced) && !isGrowing(op)) {
+            full.add(new Batch(new long[] {operation.operation()}, List.of(op)));
+            return;
+        }
         OpenBatch gathered = op instanceof MemoryOp.GetFenced ? reads : writes;
         long size = OPERATION_OVERHEAD_BYTES + op.key().size();
         if (op instanceof MemoryOp.PutIfNewer put) {
@@ -58,7 +76,7 @@ final class MemoryBatches {
             return;
         }
         long[] numbers = gathered.numbers.stream().mapToLong(Long::longValue).toArray();
-        full.add(new Batch(numbers, new StoreRequest.Memory(List.copyOf(gathered.operations))));
+        full.add(new Batch(numbers, List.copyOf(gathered.operations)));
         gathered.numbers.clear();
         gathered.operations.clear();
         gathered.bytes = 0;

@@ -157,7 +157,10 @@ public final class Stores {
         } else if (isExternal(request.place())) {
             askOutside(
                     request instanceof StoreRequest.Memory of
-                            ? new StoreRequest.Memory(of.operations(), clock.estimate(now))
+                            ? new StoreRequest.Memory(
+                                    of.operations(),
+                                    clock.estimate(now),
+                                    !state().view().isActive())
                             : request,
                     asker);
         } else {

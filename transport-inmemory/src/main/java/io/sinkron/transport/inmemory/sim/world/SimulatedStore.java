@@ -2,6 +2,7 @@ package io.sinkron.transport.inmemory.sim.world;
 
 import io.sinkron.machine.cache.MemoryTable;
 import io.sinkron.machine.queue.QueueTables;
+import io.sinkron.node.StoreRequest;
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
 import io.sinkron.spi.MemoryStore;
@@ -88,6 +89,19 @@ public final class SimulatedStore {
         /** Names the server that answers. */
         public String server() {
             return "server " + server;
+        }
+
+        /** Does a node's request. A full store does the operations that add no value, and fails the call for the others. */
+        public void memory(StoreRequest.Memory request, Consumer<List<MemoryAnswer>> answered, Failed failed) {
+            List<MemoryOp> taken = request.operations().stream()
+                    .filter(operation -> !isFull || request.isUrgent() || !isGrowing(operation))
+                    .toList();
+            boolean isWhole = taken.size() == request.operations().size();
+            memory(
+                    taken,
+                    request.clusterMillis(),
+                    isWhole ? answered : some -> failed.failed(!some.isEmpty(), "the store is full"),
+                    failed);
         }
 
         /** Does operations on the main memory of the cache. Values end after the life that the caller's time leaves them. */
@@ -240,6 +254,7 @@ public final class SimulatedStore {
     private MemoryTable memory = new MemoryTable();
     private StoreQuality quality = StoreQuality.PERFECT;
     private boolean away;
+    private boolean isFull;
 
     /** The reference table compares expiries with a cluster time. This one advances with the store's own clock. */
     private long memoryOffsetMillis;
@@ -271,6 +286,15 @@ public final class SimulatedStore {
     public void clockOff(long millis) {
         epochMillis = SimulatedNode.WALL_EPOCH_MILLIS + millis;
         hasMemoryOffset = false;
+    }
+
+    /** Refuses messages and the values of caches, or no more. It does the other operations of their calls. */
+    public void full(boolean isOutOfMemory) {
+        isFull = isOutOfMemory;
+    }
+
+    private static boolean isGrowing(MemoryOp operation) {
+        return operation instanceof MemoryOp.PutIfNewer put && !put.value().deleted();
     }
 
     /** Refuses everything that comes, or no more. */
@@ -314,7 +338,14 @@ public final class SimulatedStore {
             recorder.marks().reached("late store call refused");
             return List.of();
         }
-        List<QueueAnswer> answers = queues.execute(queue, epoch, operations, nowMillis());
+        List<QueueAnswer> answers = !isFull
+                ? queues.execute(queue, epoch, operations, nowMillis())
+                : operations.stream()
+                        .map(operation -> operation instanceof QueueOp.Enqueue
+                                ? QueueAnswer.QueueFull.OUT_OF_MEMORY
+                                : queues.execute(queue, epoch, List.of(operation), nowMillis())
+                                        .get(0))
+                        .toList();
         if (!(answers.get(answers.size() - 1) instanceof QueueAnswer.StaleEpoch)) {
             turns.put(queue, turn);
         }

@@ -41,10 +41,7 @@ final class StoreCalls {
             connection.upkeep(of.step(), reply::accept, failed);
         } else if (call.request() instanceof StoreRequest.Memory of) {
             connection.memory(
-                    of.operations(),
-                    of.clusterMillis(),
-                    answers -> reply.accept(new StoreAnswer.FromServer(connection.server(), answers)),
-                    failed);
+                    of, answers -> reply.accept(new StoreAnswer.FromServer(connection.server(), answers)), failed);
         } else {
             throw new IllegalArgumentException("no rule for " + call);
         }
