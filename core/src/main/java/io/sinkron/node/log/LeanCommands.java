@@ -39,7 +39,8 @@ public final class LeanCommands {
     Proposed propose(NodeId sender, CommandBody body, Bytes encoded, long stampMillis, long now) {
         boolean isOfLock = body instanceof LockCommand.Acquire
                 || body instanceof LockCommand.AcquireAll
-                || body instanceof LockCommand.Release;
+                || body instanceof LockCommand.Release
+                || body instanceof LockCommand.CloseGrant;
         boolean isOfStore = body instanceof QueueCommand || body instanceof MemoryCommand;
         if (applier.state().level() < FeatureLevel.V2 || !(isOfLock || isOfStore)) {
             return raft.propose(encoded, stampMillis, now);
