@@ -206,12 +206,16 @@ final class Contests {
                 .alone(1);
         Entry caffeine = Entry.of("Caffeine", "this process only", Hits.OfCaffeine.class, 1)
                 .alone(1);
+        Entry absent = Entry.of("Sinkron, absent keys", "linearizable", Hits.Absent.class, 1)
+                .alone(1);
         Contest contest = new Contest(
                 "hits",
                 "1,000 hits of a local cache",
-                30,
-                List.of(ours, tick, client, caffeine),
-                List.of(new Goal("1,000 cache hits at a client", client, caffeine, 1, MEAN_TIME, 1.5)));
+                36,
+                List.of(ours, tick, client, absent, caffeine),
+                List.of(
+                        new Goal("1,000 reads of absent keys", absent, ours, 1, MEAN_TIME, 3),
+                        new Goal("1,000 cache hits at a client", client, caffeine, 1, MEAN_TIME, 1.5)));
         return withInLong(
                 contest,
                 Entry.of("ConcurrentHashMap", "this process only", Hits.OfMap.class, 1)

@@ -90,6 +90,18 @@ public final class Hits {
         }
     }
 
+    /** Repeated reads of keys that are absent. */
+    public static final class Absent extends LocalHits {
+        /** Starts a node with an empty cache. */
+        public Absent() {
+            this(Sinkron.inMemory());
+        }
+
+        private Absent(Sinkron node) {
+            super(node.cache("work", Codec.longs(), Codec.utf8())::get, node::close);
+        }
+    }
+
     /** Hits of a client's copies. */
     public static final class AtClient extends LocalHits {
         /** Starts three nodes and a client, and fills the cache. The first read of each key fetches its copy. */

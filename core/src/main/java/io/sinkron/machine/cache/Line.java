@@ -63,6 +63,12 @@ final class Line extends Link<Line> {
         return published;
     }
 
+    /** Whether readers on any thread see the key as absent. A new value is shown before its snapshot, so it is read first. */
+    boolean showsAbsence() {
+        MemoryValue shown = hit() == null ? published.shown : null;
+        return shown != null && shown.deleted();
+    }
+
     /** Returns the outstanding work of the line; creates it on first use. */
     Work work() {
         if (work == null) {

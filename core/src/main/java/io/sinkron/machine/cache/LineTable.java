@@ -148,6 +148,38 @@ public final class LineTable {
         return decoded;
     }
 
+    /**
+     * Returns whether this node has a valid copy that says that the key is absent. False also means that the machine
+     * must be asked.
+     *
+     * @param clock as for {@link #read(Bytes, ReadMode, LongSupplier)}
+     */
+    public boolean isAbsent(Bytes key, ReadMode mode, LongSupplier clock) {
+        long end = lease.end();
+        Line line = lines.get(key);
+        if (line == null || !line.showsAbsence() || !ReadLease.holds(end, lease.now(mode, end, clock))) {
+            return false;
+        }
+        touches.touch(line);
+        line.counters.hits.increment();
+        return true;
+    }
+
+    /** As {@link #isAbsent(Bytes, ReadMode, LongSupplier)}, for an entry that was found before. */
+    public boolean isAbsent(Found found, ReadMode mode, LongSupplier clock) {
+        long end = lease.end();
+        if (!found.entry.showsAbsence()
+                || found.generation.hit() != found.present
+                || !ReadLease.holds(end, lease.now(mode, end, clock))) {
+            return false;
+        }
+        if (touches.touch(found.entry)) {
+            touches.touch(found.generation);
+        }
+        found.entry.counters.hits.increment();
+        return true;
+    }
+
     /** Returns how many reads of a region {@link #decoded} has answered, so that its callers needn't count as well. */
     public long decodedHits(String region) {
         Counters counters = named.get(region);

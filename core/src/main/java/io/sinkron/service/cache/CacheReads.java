@@ -99,6 +99,38 @@ final class CacheReads<K, V> {
         return decoded == null || refreshes.isDue(decoded.refreshMillis()) ? null : decoded;
     }
 
+    /** As {@link #isAbsent} under the cache's own read mode and loader, for a key that was read before. Allocates nothing. */
+    boolean isStillAbsent(K key) {
+        Found lines = found == null || key == null || parts.config().loader().isPresent() ? null : found.get(key);
+        if (lines == null || !table.isAbsent(lines, readMode, clock)) {
+            return false;
+        }
+        parts.counters().misses.increment();
+        return true;
+    }
+
+    /** Whether this node has a valid copy that says that the key is absent, and no loader would fill it. */
+    private boolean isAbsent(K key, Bytes bytes, ReadMode mode, Optional<CacheLoader<K, V>> loader) {
+        long generation = loader.isPresent() ? 0 : parts.generation().ifLocal(mode);
+        Bytes line = generation == 0 ? null : parts.generation().line(generation, bytes);
+        if (line == null || !table.isAbsent(line, mode, clock)) {
+            return false;
+        }
+        parts.counters().misses.increment();
+        Found lines = found == null ? null : parts.generation().find(line);
+        if (lines != null) {
+            remember(key, lines);
+        }
+        return true;
+    }
+
+    private void remember(K key, Found lines) {
+        if (found.size() >= parts.config().maxEntries()) {
+            found.clear(); // most of them are of lines that have left
+        }
+        found.put(key, lines);
+    }
+
     /**
      * Reads a key.
      *
@@ -118,6 +150,9 @@ final class CacheReads<K, V> {
             K key, ReadMode mode, Duration timeout, Optional<CacheLoader<K, V>> loader, boolean loadsHere) {
         Bytes bytes = parts.format().key(key);
         Value local = readable(bytes, mode);
+        if (local == null && isAbsent(key, bytes, mode, loader)) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
         if (local != null && !renewal.isDue(local)) {
             try {
                 return CompletableFuture.completedFuture(hit(key, local));
@@ -137,6 +172,9 @@ final class CacheReads<K, V> {
     CompletableFuture<Supplier<Optional<CacheEntry<V>>>> get(Operation<?> call, K key, ReadMode mode) {
         Bytes bytes = parts.format().key(key);
         Value local = readable(bytes, mode);
+        if (local == null && isAbsent(key, bytes, mode, parts.config().loader())) {
+            return CompletableFuture.completedFuture(Optional::empty);
+        }
         Read read = new Read(call, key, bytes, parts.config().loader(), false);
         return local != null && !renewal.isDue(local)
                 ? CompletableFuture.completedFuture(() -> read.decode(local, value -> hit(key, value)))
@@ -289,10 +327,7 @@ final class CacheReads<K, V> {
                 found == null || local.isStale() ? null : parts.generation().find(local.key());
         long refreshMillis = parts.format().refreshMillis(local);
         if (lines != null && !refreshes.isDue(refreshMillis)) {
-            if (found.size() >= parts.config().maxEntries()) {
-                found.clear(); // most of them are of lines that have left
-            }
-            found.put(key, lines);
+            remember(key, lines);
             table.keep(lines, local, new Decoded<>(entry, entry.map(CacheEntry::value), refreshMillis));
         }
         return entry;

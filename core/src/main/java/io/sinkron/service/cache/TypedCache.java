@@ -410,14 +410,20 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
     public Optional<V> get(K key) {
         checkOpen();
         Optional<V> decoded = reads.decodedValue(key);
-        return decoded != null ? decoded : getEntry(key).map(CacheEntry::value);
+        if (decoded != null) {
+            return decoded;
+        }
+        return reads.isStillAbsent(key) ? Optional.empty() : getEntry(key).map(CacheEntry::value);
     }
 
     @Override
     public Optional<CacheEntry<V>> getEntry(K key) {
         checkOpen();
         Optional<CacheEntry<V>> decoded = reads.decoded(key, config().readMode());
-        return decoded != null ? decoded : Blocking.join(() -> getAsync(key, defaults()));
+        if (decoded != null) {
+            return decoded;
+        }
+        return reads.isStillAbsent(key) ? Optional.empty() : Blocking.join(() -> getAsync(key, defaults()));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.sinkron.machine.cache;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -62,6 +63,20 @@ class LineTableTest {
             lone.lines.leaseUntil(5_000);
             return 3_000;
         }));
+    }
+
+    @Test
+    void aCopyOfAnAbsenceCountsUnderItsLeaseUntilTheKeyIsWritten() {
+        assertFalse(lone.lines.isAbsent(KEY, ReadMode.STRICT, () -> 0));
+        lone.get("k");
+        lone.lines.leaseUntil(1_000);
+        assertTrue(lone.lines.isAbsent(KEY, ReadMode.STRICT, () -> 999));
+        assertFalse(lone.lines.isAbsent(KEY, ReadMode.STRICT, () -> {
+            lone.lines.leaseUntil(5_000);
+            return 1_000;
+        }));
+        lone.put("k", "v", Durability.WRITE_BACK);
+        assertFalse(lone.lines.isAbsent(KEY, ReadMode.STRICT, () -> 999));
     }
 
     @Test
