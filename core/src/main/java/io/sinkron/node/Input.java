@@ -47,7 +47,7 @@ public sealed interface Input
     record Shutdown(long call, long patienceNanos) implements Input {}
 
     /** Asks for a {@link NodeEffect.Publish} at each change of a lock. Other events are always published. */
-    record PublishLocks() implements Input {}
+    record PublishLocks(boolean isWanted) implements Input {}
 
     /** A message from a peer. It is dropped if a later start of the peer is known. */
     record Received(NodeId from, long incarnation, Message message) implements Input {}
@@ -66,7 +66,12 @@ public sealed interface Input
     record Arrived(long connection, Message message, int bytes) implements Input {}
 
     /** A connection has ended, or never opened. Harmless after a {@link NodeEffect.Disconnect}. */
-    record Disconnected(long connection, String reason) implements Input {}
+    record Disconnected(long connection, String reason, boolean isOfAnotherCluster) implements Input {
+        /** Creates the end of a connection that no other cluster has refused. */
+        public Disconnected(long connection, String reason) {
+            this(connection, reason, false);
+        }
+    }
 
     /** A node, possibly this one, has answered at this transport address. */
     record Reached(NodeId node, String address) implements Input {}

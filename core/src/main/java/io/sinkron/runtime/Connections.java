@@ -87,7 +87,7 @@ final class Connections implements Connection.Listener {
 
     @Override
     public void closed(Connection connection, String reason) {
-        link(connection).add(number -> new Input.Disconnected(number, reason), 0);
+        link(connection).add(number -> new Input.Disconnected(number, reason, connection.isOfAnotherCluster()), 0);
         mailbox.wake();
     }
 

@@ -27,6 +27,9 @@ public final class Events {
     private final ArrayDeque<PastEvent> recent = new ArrayDeque<>();
     private final List<Listener> listeners = new CopyOnWriteArrayList<>();
 
+    /** A listener that needs no events of locks, so that a client's member need not send them. */
+    public interface OfCaches extends Consumer<NodeEvent> {}
+
     /** @param platform gives each listener its thread */
     public Events(Platform platform) {
         this.platform = platform;
@@ -72,16 +75,31 @@ public final class Events {
 
     /** Subscribes a listener; it gets its own thread. */
     public Subscription subscribe(String name, Consumer<NodeEvent> action) {
-        Listener listener = new Listener(action);
+        return subscribe(name, action, wanted -> {});
+    }
+
+    /**
+     * As {@link #subscribe(String, Consumer)}.
+     *
+     * @param locks learns whether any listener wants the events of locks, whenever one comes or goes
+     */
+    public Subscription subscribe(String name, Consumer<NodeEvent> action, Consumer<Boolean> locks) {
+        Listener listener = new Listener(action, locks);
         listener.thread = platform.thread(name + "-events", listener);
         listener.thread.start();
         listeners.add(listener);
+        tell(locks);
         return listener;
+    }
+
+    /** The lock keeps the answers in their order. */
+    private synchronized void tell(Consumer<Boolean> locks) {
+        locks.accept(listeners.stream().anyMatch(listener -> !(listener.action instanceof OfCaches)));
     }
 
     /** Ends all subscriptions. */
     public void close() {
-        listeners.forEach(Listener::close);
+        listeners.forEach(Listener::end);
     }
 
     /** One listener. */
@@ -90,11 +108,13 @@ public final class Events {
         private final Signal arrival = new Signal();
         private final AtomicLong lost = new AtomicLong();
         private final Consumer<NodeEvent> action;
+        private final Consumer<Boolean> locks;
         private Thread thread;
         private boolean isClosed;
 
-        private Listener(Consumer<NodeEvent> action) {
+        private Listener(Consumer<NodeEvent> action, Consumer<Boolean> locks) {
             this.action = action;
+            this.locks = locks;
         }
 
         private void offer(NodeEvent event) {
@@ -144,6 +164,11 @@ public final class Events {
 
         @Override
         public void close() {
+            end();
+            tell(locks);
+        }
+
+        private void end() {
             listeners.remove(this);
             synchronized (this) {
                 isClosed = true;

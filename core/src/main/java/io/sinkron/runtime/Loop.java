@@ -250,9 +250,7 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
 
     @Override
     public Subscription subscribe(Consumer<NodeEvent> listener) {
-        Subscription subscription = events.subscribe(name, listener);
-        mailbox.put(Mailbox.step(new Input.PublishLocks()));
-        return subscription;
+        return events.subscribe(name, listener, wanted -> mailbox.put(Mailbox.step(new Input.PublishLocks(wanted))));
     }
 
     private void run() {

@@ -48,6 +48,14 @@ public interface Connection {
     int version();
 
     /**
+     * {@return whether the handshake has failed because the member's cluster has another name} Valid from
+     * {@link Listener#closed} on. A client that finds only such members stops.
+     */
+    default boolean isOfAnotherCluster() {
+        return false;
+    }
+
+    /**
      * Takes what happens to connections. It is called from the transport's threads, for each connection in order, and
      * returns at once.
      */

@@ -31,6 +31,7 @@ public final class ClientWire implements MessageCodec {
     private static final int CONFIRM = 7;
     private static final int SUBSCRIBE = 8;
     private static final int CONFIRM_EACH = 9;
+    private static final int UNSUBSCRIBE = 10;
 
     private static final int WELCOME = 32;
     private static final int STATUS = 33;
@@ -82,6 +83,8 @@ public final class ClientWire implements MessageCodec {
             out.u8(ASK_GRANTS);
         } else if (message instanceof ClientMessage.Subscribe) {
             out.u8(SUBSCRIBE);
+        } else if (message instanceof ClientMessage.Unsubscribe) {
+            out.u8(UNSUBSCRIBE);
         } else {
             writeOfMember(out, message);
         }
@@ -159,6 +162,7 @@ public final class ClientWire implements MessageCodec {
             case CONFIRM -> new ClientMessage.Confirm(sequence(in));
             case CONFIRM_EACH -> new ClientMessage.ConfirmEach(in.list(1, ClientWire::sequence));
             case SUBSCRIBE -> new ClientMessage.Subscribe();
+            case UNSUBSCRIBE -> new ClientMessage.Unsubscribe();
             case WELCOME -> new ClientMessage.Welcome(in.fixed64(), time(in), StatusWire.readStatus(in));
             case STATUS -> StatusWire.readStatus(in);
             case PONG -> new ClientMessage.Pong(in.signed(), time(in));

@@ -100,7 +100,8 @@ public final class ClientSamples {
                 new ClientMessage.Cancel(1),
                 new ClientMessage.Confirm(2),
                 new ClientMessage.ConfirmEach(List.of(1L, 300L)),
-                new ClientMessage.Subscribe()));
+                new ClientMessage.Subscribe(),
+                new ClientMessage.Unsubscribe()));
         return all;
     }
 

@@ -40,6 +40,7 @@ class AnotherClusterTest {
     enum At {
         OURS,
         FOREIGN,
+        OTHER_NAME,
         NOTHING,
         SILENCE,
         MEMBER_WITHOUT_LEADER
@@ -71,6 +72,7 @@ class AnotherClusterTest {
             addresses.put(connect.connection(), connect.address());
             switch (world.get(connect.address())) {
                 case NOTHING -> client.step(new Input.Disconnected(connect.connection(), "refused"), now);
+                case OTHER_NAME -> client.step(new Input.Disconnected(connect.connection(), "another name", true), now);
                 case SILENCE -> {}
                 default -> client.step(new Input.Connected(connect.connection(), "", ClientVersion.HIGHEST), now);
             }
@@ -101,6 +103,12 @@ class AnotherClusterTest {
         assertEquals(1, stops.size());
         assertTrue(stops.get(0).contains("n1: it belongs to another cluster"), stops::toString);
         assertEquals(List.of(new Refusal.Closed()), answers);
+    }
+
+    @Test
+    void aNewClientStopsAtAClusterOfAnotherName() {
+        pass(13, At.OTHER_NAME, At.OTHER_NAME, At.NOTHING);
+        assertEquals(1, stops.size());
     }
 
     @Test

@@ -171,7 +171,7 @@ class ClientMembersTest {
     void theStatusAndTheEventsFollowTheCluster() {
         Client client = group.clientOf(N1);
         client.events.clear();
-        client.step(new Input.PublishLocks());
+        client.step(new Input.PublishLocks(true));
         client.answer(client.command(new ClusterCommand.ChangeSetting(Setting.MAX_LOCKS, 77)), LockAnswer.Done.class);
         assertEquals(77, client.node.status().settings().get(Setting.MAX_LOCKS));
         client.command(new LockCommand.ForceRelease("a"));

@@ -194,7 +194,7 @@ class MemberLinkTest {
 
     @Test
     void aSubscriptionFollowsTheClient() {
-        member.welcome(ALONE).step(new Input.PublishLocks());
+        member.welcome(ALONE).step(new Input.PublishLocks(true));
         assertEquals(1, member.all(ClientMessage.Subscribe.class).size());
         member.reconnect();
         assertEquals(1, member.all(ClientMessage.Subscribe.class).size());

@@ -62,6 +62,9 @@ public sealed interface ClientMessage extends Message {
     /** Asks for {@link Event}s. */
     record Subscribe() implements ClientMessage {}
 
+    /** Asks for no more {@link Event}s; from version 2 on. */
+    record Unsubscribe() implements ClientMessage {}
+
     // From the member
 
     /** Accepts a client. The member has applied every entry that was committed before the {@link Hello}. */

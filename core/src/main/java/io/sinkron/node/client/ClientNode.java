@@ -8,6 +8,7 @@ import io.sinkron.cluster.NodeStatus;
 import io.sinkron.cluster.NodeStatus.MemberState;
 import io.sinkron.cluster.Role;
 import io.sinkron.cluster.Setting;
+import io.sinkron.common.ClientVersion;
 import io.sinkron.common.InvariantViolation;
 import io.sinkron.machine.cache.CacheAnswer.Flushed;
 import io.sinkron.machine.cache.CacheEffect;
@@ -108,11 +109,17 @@ public final class ClientNode implements Machine {
             cache.cancel(cancel.call(), now);
         } else if (input instanceof Input.Connected connected) {
             link.opened(connected.connection(), connected.version(), now);
+        } else if (input instanceof Input.Disconnected refused && refused.isOfAnotherCluster()) {
+            link.foreign(refused.connection(), refused.reason(), now);
         } else if (input instanceof Input.Disconnected disconnected) {
             link.closed(disconnected.connection(), disconnected.reason(), now);
-        } else if (input instanceof Input.PublishLocks) {
-            isSubscribed = true;
-            link.tell(new ClientMessage.Subscribe());
+        } else if (input instanceof Input.PublishLocks locks) {
+            isSubscribed = locks.isWanted();
+            if (isSubscribed) {
+                link.tell(new ClientMessage.Subscribe());
+            } else if (link.version() >= ClientVersion.V2) {
+                link.tell(new ClientMessage.Unsubscribe());
+            }
         } else if (input instanceof Input.Shutdown shutdown) {
             beginStop(shutdown);
         } else {

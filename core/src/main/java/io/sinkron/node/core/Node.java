@@ -327,8 +327,8 @@ public final class Node implements Machine {
             leaderLink.clockGapIs(gap.millis());
         } else if (input instanceof Input.MemoryServer memory) {
             memoryServers.begin(memory.server());
-        } else if (input instanceof Input.PublishLocks) {
-            applied.publishLocks(true);
+        } else if (input instanceof Input.PublishLocks locks) {
+            applied.publishLocks(locks.isWanted());
         } else if (input instanceof Input.Shutdown shutdown) {
             isStopping = true;
             clients.observe(now);

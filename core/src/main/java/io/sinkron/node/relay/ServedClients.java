@@ -173,6 +173,8 @@ public final class ServedClients implements Outputs.Clients {
             }
         } else if (message instanceof ClientMessage.Subscribe) {
             subscribers.add(client);
+        } else if (message instanceof ClientMessage.Unsubscribe) {
+            subscribers.remove(client);
         } else {
             return false;
         }

@@ -8,6 +8,7 @@ import io.sinkron.cluster.View;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.machine.cache.CacheEffect;
 import io.sinkron.machine.cache.CacheRequest.Listen;
+import io.sinkron.runtime.Events;
 import io.sinkron.service.Calls;
 import java.util.HashMap;
 import java.util.List;
@@ -57,7 +58,7 @@ public final class ChangeFeed {
         if (subscription == null) {
             lost = 0;
             members = calls.port().status().active();
-            subscription = calls.port().subscribe(this::event);
+            subscription = calls.port().subscribe((Events.OfCaches) this::event);
         }
         announce();
     }

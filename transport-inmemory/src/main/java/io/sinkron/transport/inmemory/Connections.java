@@ -143,6 +143,7 @@ final class Connections {
         private volatile int version;
         private volatile boolean isReading = true;
         private volatile @Nullable String endedHere;
+        private volatile boolean isOfAnotherCluster;
         private boolean hasEndedThere;
         private long unflushedBytes;
         private long arrivedBytes;
@@ -202,6 +203,11 @@ final class Connections {
         @Override
         public int version() {
             return version;
+        }
+
+        @Override
+        public boolean isOfAnotherCluster() {
+            return isOfAnotherCluster;
         }
 
         @Override
@@ -283,6 +289,7 @@ final class Connections {
             VersionRange theirs = member.context.codec().versions();
             OptionalInt common = mine.common(theirs);
             if (!member.context.cluster().equals(context.cluster())) {
+                isOfAnotherCluster = true;
                 end(address + " belongs to cluster '" + member.context.cluster() + "', not to '" + context.cluster()
                         + "'");
             } else if (common.isEmpty()) {

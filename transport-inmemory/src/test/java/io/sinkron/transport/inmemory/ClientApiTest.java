@@ -114,7 +114,7 @@ class ClientApiTest {
                 .transport(network.transport(n2))
                 .dataDirectory(directory)
                 .start());
-        founder.cluster().addVoter("n2", "h:2");
+        founder.cluster().addLearner("n2", "h:2");
         joined.awaitReady(PATIENCE);
         assertTrue(podOn(directory, "busy").isClient(), "the directory is in use");
         joined.close();

@@ -19,6 +19,9 @@ record ClientHello(VersionRange messages, String cluster, String member) {
     /** {@code SINKRON} and a one. */
     private static final long MAGIC = 0x53494E4B524F4E01L;
 
+    /** The beginning of the refusal of a client that names another cluster; the same in all releases. */
+    static final String OTHER_CLUSTER = "this node belongs to another cluster than ";
+
     static ClientHello of(Connection.Context context, String member) {
         return new ClientHello(context.codec().versions(), context.cluster(), member);
     }
@@ -46,7 +49,7 @@ record ClientHello(VersionRange messages, String cluster, String member) {
                 own.codec().versions(),
                 (messages, in) -> new ClientHello(messages, in.text(), in.text()));
         if (!hello.cluster.equals(own.cluster())) {
-            throw new BadFrameException("this node belongs to another cluster than '" + hello.cluster + "'");
+            throw new BadFrameException(OTHER_CLUSTER + "'" + hello.cluster + "'");
         }
         return hello;
     }

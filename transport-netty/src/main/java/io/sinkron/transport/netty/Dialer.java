@@ -183,6 +183,7 @@ final class Dialer {
             }
             if (frame.kind() == Frame.REFUSED) {
                 String reason = StandardCharsets.UTF_8.decode(frame.body()).toString();
+                connection.refusedByAnotherCluster(reason.startsWith(ClientHello.OTHER_CLUSTER));
                 fail(
                         reason.equals(Hello.FOREIGN)
                                 ? "the member serves no clients; update it from release 0.1.0"

@@ -36,6 +36,7 @@ final class TcpConnection implements Connection, Backlog.Holder {
     private final EventLoop loop;
     private final String address;
     private volatile int version;
+    private volatile boolean isOfAnotherCluster;
 
     /** The sender's: the messages since the last flush. */
     private List<Outgoing> batch = new ArrayList<>(1);
@@ -112,6 +113,16 @@ final class TcpConnection implements Connection, Backlog.Holder {
     @Override
     public int version() {
         return version;
+    }
+
+    @Override
+    public boolean isOfAnotherCluster() {
+        return isOfAnotherCluster;
+    }
+
+    /** Sets whether the last member that has refused the handshake belongs to a cluster of another name. */
+    void refusedByAnotherCluster(boolean isSo) {
+        isOfAnotherCluster = isSo;
     }
 
     @Override

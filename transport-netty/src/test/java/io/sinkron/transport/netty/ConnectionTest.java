@@ -98,6 +98,11 @@ class ConnectionTest {
             foreign.assertFails(member.address(), "another cluster than 'other'");
             client.assertFails(withoutClients.address(), "serves no clients");
             assertEquals(2, member.transport.stats().refused());
+            for (Client each : List.of(tooNew, foreign)) {
+                Connection refused = each.transport.connect(member.address());
+                each.ends.reason(refused);
+                assertEquals(each.equals(foreign), refused.isOfAnotherCluster());
+            }
             assertEquals(0, member.clients.opened.size());
         }
     }

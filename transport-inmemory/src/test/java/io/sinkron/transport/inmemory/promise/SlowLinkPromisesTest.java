@@ -170,6 +170,26 @@ class SlowLinkPromisesTest {
         assertTrue(held.isValid());
     }
 
+    /** The events of these locks would keep the link busy for seconds. */
+    @Test
+    void eventsStayOffTheLinkOnceTheirLastSubscriptionIsClosed() {
+        int member = cluster.memberOf(client);
+        cluster.run(client, () -> {
+            files(client).listen(event -> {});
+            cluster.node(client).cluster().subscribe(event -> {}).close();
+        });
+        cluster.run(member, () -> queue(member, "jobs").send(new byte[1]));
+        link(client, 1, 2);
+        IntStream.range(0, 300)
+                .mapToObj(i -> cluster.node(member).locks().lockAsync(LockRequest.exclusive("x".repeat(500) + i)))
+                .toList()
+                .forEach(cluster::await);
+        assertBetween(
+                Duration.ZERO,
+                Duration.ofMillis(100),
+                time(client, () -> queue(client, "jobs").receive(1, Duration.ZERO)));
+    }
+
     @Test
     void aRecallOvertakesValuesAndTheirCopiesAreNotKept() {
         int member = cluster.memberOf(client);

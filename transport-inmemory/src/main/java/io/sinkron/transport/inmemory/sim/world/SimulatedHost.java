@@ -409,9 +409,9 @@ public abstract class SimulatedHost {
         }
     }
 
-    /** From now on the node tells of changes of locks. */
-    void publishLocks() {
-        put((machine, now) -> machine.step(new Input.PublishLocks(), now));
+    /** Sets whether the node tells of changes of locks. */
+    void publishLocks(boolean isWanted) {
+        put((machine, now) -> machine.step(new Input.PublishLocks(isWanted), now));
     }
 
     /**

@@ -342,9 +342,7 @@ public final class SimulatedProcess {
 
         @Override
         public Subscription subscribe(Consumer<NodeEvent> listener) {
-            Subscription subscription = events.subscribe("sinkron-" + node.id(), listener);
-            node.publishLocks();
-            return subscription;
+            return events.subscribe("sinkron-" + node.id(), listener, node::publishLocks);
         }
 
         @Override
