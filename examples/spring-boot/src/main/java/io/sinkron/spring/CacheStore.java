@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 
 /**
- * The entries of one of Spring's caches, and the steps that keep them right. An entry is a {@linkplain StoredJson shared
- * value}, the token of {@linkplain LocalObjects local objects}, or the <i>mark</i> of a load.
+ * The entries of one of Spring's caches, and the steps that keep them right. An entry is a {@linkplain StoredJson
+ * shared value}, the token of {@linkplain LocalObjects local objects}, or the <i>mark</i> of a load.
  *
- * <p>Spring stores a loaded value with a plain {@code put}, which would undo an eviction that came during the load. So a
- * miss writes a mark, or finds another entry, and the loaded value is valid only for that version. An eviction or a
+ * <p>Spring stores a loaded value with a plain {@code put}, which would undo an eviction that came during the load. So
+ * a miss writes a mark, or finds another entry, and the loaded value is valid only for that version. An eviction or a
  * write removes the mark.
  *
  * <p>Values are encoded on the calling thread. Only {@link #read} blocks. Thread-safe.

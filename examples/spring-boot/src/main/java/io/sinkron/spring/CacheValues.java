@@ -23,9 +23,10 @@ import org.springframework.core.MethodClassKey;
 import org.springframework.core.ResolvableType;
 
 /**
- * Decides which of one cache's values are shared, and makes their {@linkplain StoredJson stored form}. A value is shared
- * only if it comes back the same. That holds only for the type that it was checked with, so an entry has that type's
- * fingerprint. A reader finds the type among those that its own program has named, and never loads one. Thread-safe.
+ * Decides which of one cache's values are shared, and makes their {@linkplain StoredJson stored form}. A value is
+ * shared only if it comes back the same. That holds only for the type that it was checked with, so an entry has that
+ * type's fingerprint. A reader finds the type among those that its own program has named, and never loads one.
+ * Thread-safe.
  */
 @NullMarked
 final class CacheValues {
@@ -42,7 +43,9 @@ final class CacheValues {
     private final Map<Integer, Type> types = new ConcurrentHashMap<>();
     private final Map<Type, Codec<Object>> known = new ConcurrentHashMap<>();
 
-    /** The types of which a value has stayed local. Their entries of release 0.2.0, which checked none, may be wrong. */
+    /**
+     * The types of which a value has stayed local. Their entries of release 0.2.0, which checked none, may be wrong.
+     */
     private final Set<Type> lossy = ConcurrentHashMap.newKeySet();
 
     private final AtomicBoolean hasExplained = new AtomicBoolean();

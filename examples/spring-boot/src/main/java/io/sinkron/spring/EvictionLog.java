@@ -15,12 +15,12 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a transaction whether a key was evicted or written since its begin. The transaction's snapshot may then be older
- * than that change, although the load began later.
+ * Tells a transaction whether a key was evicted or written since its begin. The transaction's snapshot may then be
+ * older than that change, although the load began later.
  *
- * <p>A change writes a record <i>before</i> it changes the entry, and a transaction reads the record <i>after</i> it has
- * written its mark. So the transaction sees the record, or the change removes the mark. All caches share a fixed number
- * of records, so a transaction sometimes drops a value that it could have stored. Thread-safe.
+ * <p>A change writes a record <i>before</i> it changes the entry, and a transaction reads the record <i>after</i> it
+ * has written its mark. So the transaction sees the record, or the change removes the mark. All caches share a fixed
+ * number of records, so a transaction sometimes drops a value that it could have stored. Thread-safe.
  */
 @NullMarked
 final class EvictionLog {

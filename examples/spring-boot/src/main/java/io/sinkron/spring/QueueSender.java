@@ -20,8 +20,8 @@ import org.jspecify.annotations.NullMarked;
  * earlier savepoint. Outside of a transaction it is sent at once, as by {@link MessageQueue#send}.
  *
  * <p>A message is lost if the process dies between the commit and the send. A send that fails then is logged as an
- * error, and doesn't reach the caller, whose work is committed. Where that is not acceptable, use an outbox, such as the
- * event registry of Spring Modulith.
+ * error, and doesn't reach the caller, whose work is committed. Where that is not acceptable, use an outbox, such as
+ * the event registry of Spring Modulith.
  *
  * <p>A {@code String} is sent as UTF-8, {@code byte[]} and {@link Bytes} as they are, and other values as the JSON of
  * their class. Thread-safe.
@@ -49,8 +49,8 @@ public interface QueueSender {
      * @param message the content and its options
      * @throws IllegalArgumentException if the value can't be encoded, or the message is beyond a limit
      * @throws IllegalStateException if {@link #MAX_PER_TRANSACTION} messages wait for this transaction
-     * @throws io.sinkron.SinkronException if a send outside of a transaction fails. With {@code sinkron.required=false},
-     *     also within a transaction while the cluster is away
+     * @throws io.sinkron.SinkronException if a send outside of a transaction fails. With {@code
+     *     sinkron.required=false}, also within a transaction while the cluster is away
      */
     void send(String queue, Message<?> message);
 }
