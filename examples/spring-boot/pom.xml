@@ -33,7 +33,8 @@
     <micrometer.version>1.15.12</micrometer.version>
 
     <!-- "processing" objects to annotations that the processor of the metadata doesn't claim. -->
-    <javac.lint>all,-exports,-processing</javac.lint>
+    <!-- "classfile" objects to Reactor, whose classes name annotations that it doesn't bring. -->
+    <javac.lint>all,-exports,-processing,-classfile</javac.lint>
     <test.forks>1</test.forks>
     <test.forks.slow>1</test.forks.slow>
     <shop.build.phase>none</shop.build.phase>
