@@ -8,6 +8,9 @@ public final class ClientLimits {
     /** The most open requests of a client, and its most open commands. */
     public static final int OPEN_CALLS = 8_192;
 
+    /** So many reads of single locks may be open beyond the limits of calls, which a flood of sends may reach. */
+    public static final int LOCK_READS = 64;
+
     /** The bytes of a client's requests at its member from which further ones wait at the client. */
     public static final int OPEN_BYTES = 16 << 20;
 

@@ -118,7 +118,9 @@ final class ClientRequests {
 
     void call(Call call, ClientRequest request, long now) {
         boolean isKeepAlive = request instanceof ClientRequest.KeepAlive;
-        int most = isKeepAlive ? 2 * ClientLimits.OPEN_CALLS : ClientLimits.OPEN_CALLS;
+        boolean isLockRead = request instanceof ClientRequest.ReadLocks && !request.isListing();
+        int most = ClientLimits.OPEN_CALLS
+                + (isKeepAlive ? ClientLimits.OPEN_CALLS : isLockRead ? ClientLimits.LOCK_READS : 0);
         Optional<Refusal> refusal = held.size() + sent.size() >= most
                 ? Optional.of(new Refusal.Overloaded("openCalls", most))
                 : ClientRules.refusal(request);
@@ -130,9 +132,9 @@ final class ClientRequests {
         byCall.put(call.id(), open);
         if (isKeepAlive) {
             link.keepAliveWithin(call.deadlineNanos() - now, now);
-            if (link.isOpen()) {
-                send(open, now);
-            }
+        }
+        if ((isKeepAlive || isLockRead) && link.isOpen()) {
+            send(open, now);
         }
     }
 

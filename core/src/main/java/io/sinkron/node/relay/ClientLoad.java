@@ -7,8 +7,9 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Counts the open calls and commands of a member's clients. Together they stay below the member's own limits, so its
- * own calls go on. When they come near that total, only clients that have more than an even share are refused. Pure.
+ * Counts the open calls and commands of a member's clients. They stay below the member's own limits, so its own calls
+ * go on. When they come near a total, only clients that have more than an even share are refused. Commands have their
+ * own total, so that floods of sends keep no lock from being taken or released. Pure.
  */
 @NullMarked
 final class ClientLoad {
@@ -23,54 +24,79 @@ final class ClientLoad {
     private static final int SHARED_CALLS = 16_384;
     private static final long SHARED_BYTES = 32 << 20;
 
+    private final Total calls = new Total();
+    private final Total commands = new Total();
     private int clients;
-    private int calls;
-    private long bytes;
+
+    /** What all clients have open of one kind. */
+    private final class Total {
+        int count;
+        long bytes;
+
+        int allowedCount() {
+            return (int) allowed(count, BUSY_CALLS, SHARED_CALLS, CLIENT_CALLS);
+        }
+
+        long allowedBytes() {
+            return allowed(bytes, BUSY_BYTES, SHARED_BYTES, CLIENT_BYTES);
+        }
+
+        private long allowed(long total, long busy, long shared, long alone) {
+            if (total < busy) {
+                return alone;
+            }
+            return total < busy + shared ? shared / Math.max(1, clients) : 0;
+        }
+
+        void add(int more, int moreBytes) {
+            count += more;
+            bytes += moreBytes;
+        }
+    }
 
     /** Sets the number of clients that are served. */
     void clients(int count) {
         clients = count;
     }
 
-    /** Returns why a client may not open this request; empty if it may. */
+    /** Returns why a client may not open this request; empty if it may. No load of others keeps a keepalive out. */
     Optional<Refusal> refusal(ServedClient client, ClientRequest request) {
-        return request.isListing() && client.listings >= CLIENT_LISTINGS
-                ? Optional.of(new Refusal.Overloaded("open listings of a client", CLIENT_LISTINGS))
-                : refusal(client, request instanceof ClientRequest.KeepAlive);
-    }
-
-    /**
-     * Returns why a client may open nothing more; empty if it may.
-     *
-     * @param isVital whether it is a keepalive, which no load of other clients keeps out
-     */
-    Optional<Refusal> refusal(ServedClient client, boolean isVital) {
-        int most = isVital ? 2 * CLIENT_CALLS : (int) allowed(calls, BUSY_CALLS, SHARED_CALLS, CLIENT_CALLS);
-        long mostBytes = allowed(bytes, BUSY_BYTES, SHARED_BYTES, CLIENT_BYTES);
-        if (client.openCount() >= most || calls >= BUSY_CALLS + 2 * SHARED_CALLS) {
+        if (request.isListing() && client.listings >= CLIENT_LISTINGS) {
+            return Optional.of(new Refusal.Overloaded("open listings of a client", CLIENT_LISTINGS));
+        }
+        boolean isKeepAlive = request instanceof ClientRequest.KeepAlive;
+        boolean isLockRead = request instanceof ClientRequest.ReadLocks && !request.isListing();
+        int most = isKeepAlive ? 2 * CLIENT_CALLS : calls.allowedCount() + (isLockRead ? ClientLimits.LOCK_READS : 0);
+        if (client.calls.size() >= most || calls.count >= BUSY_CALLS + 2 * SHARED_CALLS) {
             return Optional.of(new Refusal.Overloaded("open calls of a client", most));
-        } else if (!isVital && client.openBytes >= mostBytes) {
-            return Optional.of(new Refusal.Overloaded("open bytes of a client", mostBytes));
+        } else if (!isKeepAlive && !isLockRead && client.callBytes >= calls.allowedBytes()) {
+            return Optional.of(new Refusal.Overloaded("open bytes of a client", calls.allowedBytes()));
         }
         return Optional.empty();
     }
 
-    private long allowed(long total, long busy, long shared, long alone) {
-        if (total < busy) {
-            return alone;
-        }
-        return total < busy + shared ? shared / Math.max(1, clients) : 0;
+    /** Whether a further command of a client may be passed on. */
+    boolean mayPropose(ServedClient client) {
+        return client.proposed.size() < commands.allowedCount() && client.commandBytes < commands.allowedBytes();
     }
 
     void opened(ServedClient client, int size) {
-        calls++;
-        bytes += size;
-        client.openBytes += size;
+        calls.add(1, size);
+        client.callBytes += size;
     }
 
     void ended(ServedClient client, int size) {
-        calls--;
-        bytes -= size;
-        client.openBytes -= size;
+        calls.add(-1, -size);
+        client.callBytes -= size;
+    }
+
+    void proposed(ServedClient client, int size) {
+        commands.add(1, size);
+        client.commandBytes += size;
+    }
+
+    void proposalEnded(ServedClient client, int size) {
+        commands.add(-1, -size);
+        client.commandBytes -= size;
     }
 }

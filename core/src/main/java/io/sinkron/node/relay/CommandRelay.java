@@ -93,10 +93,9 @@ public final class CommandRelay {
     private void pass(ServedClient client, Command command, int bytes, long now) {
         forget(client, now - LOST_NANOS);
         long sequence = command.id().sequence();
-        if (!client.proposed.containsKey(sequence)
-                && load.refusal(client, false).isEmpty()) {
+        if (!client.proposed.containsKey(sequence) && load.mayPropose(client)) {
             client.proposed.put(sequence, new ServedClient.Proposed(bytes, now));
-            load.opened(client, bytes);
+            load.proposed(client, bytes);
             host.propose(CommandWire.encode(command));
         }
     }
@@ -109,7 +108,7 @@ public final class CommandRelay {
                 return;
             }
             all.remove();
-            load.ended(client, oldest.bytes());
+            load.proposalEnded(client, oldest.bytes());
         }
     }
 
@@ -148,7 +147,7 @@ public final class CommandRelay {
     private void applied(ServedClient client, CommandId id) {
         ServedClient.Proposed proposed = client.proposed.remove(id.sequence());
         if (proposed != null) {
-            load.ended(client, proposed.bytes());
+            load.proposalEnded(client, proposed.bytes());
         }
     }
 

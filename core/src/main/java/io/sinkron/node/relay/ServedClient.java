@@ -59,8 +59,11 @@ final class ServedClient {
     /** How many {@code Answered} messages it was sent. */
     long answers;
 
-    /** The bytes of its open calls and commands. */
-    long openBytes;
+    /** The bytes of its open calls. */
+    long callBytes;
+
+    /** The bytes of its open commands. */
+    long commandBytes;
 
     /** The bytes of {@link #unconfirmed}. */
     long unconfirmedBytes;
@@ -89,10 +92,5 @@ final class ServedClient {
         if (stage != Stage.GONE) {
             outputs.add(new NodeEffect.Tell(connection, message));
         }
-    }
-
-    /** Returns the number of its open calls and commands. */
-    int openCount() {
-        return calls.size() + proposed.size();
     }
 }
