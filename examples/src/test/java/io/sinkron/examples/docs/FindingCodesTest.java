@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The manual explains every finding. */
+/** The manual explains every finding, and a test has it. */
 class FindingCodesTest {
     /** A code, its severity, its meaning, and what to do. */
     private static final Pattern ROW =
@@ -30,5 +30,21 @@ class FindingCodesTest {
                 .sorted()
                 .toList();
         assertEquals(reported, explained);
+    }
+
+    @Test
+    void eachCodeIsNamedByATest() throws IOException {
+        StringBuilder tests = new StringBuilder();
+        for (String module : List.of("core", "transport-inmemory", "redis-store", "examples")) {
+            try (Stream<Path> files = Files.walk(Path.of("..", module, "src", "test", "java"))) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    tests.append(Files.readString(file));
+                }
+            }
+        }
+        List<FindingCode> untested = Stream.of(FindingCode.values())
+                .filter(code -> tests.indexOf("FindingCode." + code) < 0)
+                .toList();
+        assertEquals(List.of(), untested);
     }
 }
