@@ -10,6 +10,7 @@ import io.sinkron.SinkronException;
 import io.sinkron.Subscription;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -283,8 +284,10 @@ public interface ClusterService {
      * @see FindingCode
      */
     default List<Finding> findings() {
+        // For implementations that were written before there were findings.
         return reasonsNotReady().stream()
-                .map(reason -> FindingCode.NO_LEASE.finding(reason, reason))
+                .map(reason -> new Finding(
+                        "not-ready", Finding.Severity.CRITICAL, EnumSet.allOf(ServiceKind.class), reason, reason, ""))
                 .toList();
     }
 

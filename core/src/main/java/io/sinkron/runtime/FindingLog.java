@@ -34,6 +34,8 @@ final class FindingLog {
     /** These come and go many times a second while the state is at their threshold. */
     private static final Set<String> FLAPPING = codes(FindingCode.STATE_FILLING, FindingCode.STATE_FULL);
 
+    private static final Set<String> CUT_OFF = codes(FindingCode.NO_LEASE, FindingCode.NO_MEMBER);
+
     private final Consumer<String> warn;
     private final Consumer<String> info;
     private final Map<FindingId, Seen> seen = new LinkedHashMap<>();
@@ -78,8 +80,12 @@ final class FindingLog {
                 holds(finding, now);
             }
         }
+        // A node that is cut off can't tell whether the cluster's other troubles are over.
+        boolean isCutOff = hasServed && findings.stream().anyMatch(finding -> CUT_OFF.contains(finding.code()));
         seen.entrySet()
-                .removeIf(entry -> !present.contains(entry.getKey()) && ends(entry.getKey(), entry.getValue(), now));
+                .removeIf(entry -> !present.contains(entry.getKey())
+                        && (!isCutOff || !entry.getValue().isLogged)
+                        && ends(entry.getKey(), entry.getValue(), now));
     }
 
     private void holds(Finding finding, long now) {

@@ -66,6 +66,21 @@ class FindingLogTest {
     }
 
     @Test
+    void aNodeWithoutALeaseDoesNotClaimThatAMemberIsBack() {
+        Finding down = finding(FindingCode.MEMBER_DOWN, "n2", "n2 is down");
+        at(0, down);
+        at(5, down);
+        at(6, finding(FindingCode.NO_LEASE, "", "no lease"));
+        at(7, down);
+        assertEquals(
+                List.of(
+                        "WARN finds [member-down] n2 is down. Act.",
+                        "WARN finds [no-lease] no lease. Act.",
+                        "INFO no longer finds [no-lease] after 1000 ms"),
+                lines);
+    }
+
+    @Test
     void aListThatWasOvertakenIsIgnored() {
         at(2);
         at(1, finding(FindingCode.NO_LEASE, "", "no lease"));
