@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
+import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.examples.api.Api;
 import io.sinkron.examples.http.Request;
@@ -37,8 +38,9 @@ class MonitoringFilesTest {
                     .toCompletableFuture()
                     .join();
             node.locks().clientSessions().releaseAsync("nobody", "nobody", "a", 1, CallOptions.DEFAULT);
+            node.cache("prices", Codec.utf8(), Codec.utf8()).put("apple", "3");
             served = metrics(node);
-            while (!served.contains("sinkron_refusals_total")) {
+            while (!served.contains("sinkron_refusals_total") || !served.contains("sinkron_cache_stored_entries")) {
                 served = metrics(node);
             }
         }
