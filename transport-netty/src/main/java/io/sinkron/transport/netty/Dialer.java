@@ -186,7 +186,8 @@ final class Dialer {
                 connection.refusedByAnotherCluster(reason.startsWith(ClientHello.OTHER_CLUSTER));
                 fail(
                         reason.equals(Hello.FOREIGN)
-                                ? "the member serves no clients; update it from release 0.1.0"
+                                ? "the member serves no clients: it runs release 0.1.0, or its transport is"
+                                        + " wrapped by a class that should extend ForwardingTransport"
                                 : "the member refused this client: " + QuietLog.quote(reason),
                         true);
                 return;
