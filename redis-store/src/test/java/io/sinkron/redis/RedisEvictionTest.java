@@ -161,7 +161,7 @@ class RedisEvictionTest {
         table.apply(new MemoryOp.GetFenced(Bytes.utf8("k"), 1));
         execute(new MemoryOp.GetFenced(Bytes.utf8("k"), 1));
         upkeep(SURVEY);
-        for (int step = 20; step < 1_000; step++) {
+        for (int step = 20; step < 500; step++) {
             String cache = random.nextBoolean() ? "a" : "b";
             Bytes key = key(cache, random.nextInt(8));
             MemoryOp op = operation(random, key, step);

@@ -34,9 +34,9 @@ final class CacheBesideQueue {
 
     private static final long BUDGET_BYTES = 8 << 20;
     private static final long BOUND_BYTES = BUDGET_BYTES / 2;
-    private static final byte[] VALUE = new byte[4_000];
+    private static final byte[] VALUE = new byte[8_000];
     private static final long READS = 10 * BOUND_BYTES / VALUE.length;
-    private static final int CALLERS = 6;
+    private static final int CALLERS = 24;
     private static final long QUEUE_ALONE_NANOS = Duration.ofSeconds(4).toNanos();
     private static final long SAMPLE_MILLIS = 5;
     private static final double MEBIBYTE = 1 << 20;

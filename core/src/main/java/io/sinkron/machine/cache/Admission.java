@@ -106,11 +106,14 @@ final class Admission {
         rooms.forEach((name, bytes) -> surveyed(bounded.computeIfAbsent(name, first -> new Account()), bytes));
     }
 
-    private static void surveyed(Account account, long roomBytes) {
+    private void surveyed(Account account, long roomBytes) {
         account.roomBytes = roomBytes;
         account.savedBytes -= account.surveyedBytes;
         account.openBytes -= account.surveyedBytes;
         account.surveyedBytes = 0;
+        if (account.unsentBytes > Math.max(0, share(account) / FLUSH_PART)) {
+            busy.add(account);
+        }
     }
 
     /** Whether a survey would give this node more room soon, or tell it of a new bound. */

@@ -16,11 +16,12 @@ import org.jspecify.annotations.NullMarked;
  *
  * <pre>
  *   mark     at most   and leaves free   beyond it
- *   target   3/8       3/16               the cache with most loaded bytes loses its oldest loaded values
- *   limit    1/2       1/16              no further value is stored; dead keys count for this mark, too
+ *   target   3/8       3/16          the cache with most loaded bytes loses its oldest loaded values
+ *   limit    15/32     1/16              no further value is stored; dead keys count for this mark, too
  * </pre>
  *
- * <p>So loaded values give way while other data grows. A bounded cache loses its oldest entries beyond its bound. Each
+ * <p>The limit is below a half, because other members' unsaved values aren't seen. Loaded values give way while other
+ * data grows. A bounded cache loses its oldest entries beyond its bound. Each
  * eviction goes a little below its mark, so that one step takes many entries. Immutable.
  */
 @NullMarked
@@ -51,7 +52,7 @@ final class MemoryRoom {
                 : usage.usedBytes() - loadedBytes - usage.dead().bytes();
         long freeBytes = maxBytes - Math.max(0, otherBytes);
         this.targetBytes = Math.max(0, Math.min(maxBytes / 8 * 3, freeBytes - maxBytes / 16 * 3));
-        this.limitBytes = targetBytes == 0 ? 0 : Math.min(maxBytes / 2, freeBytes - maxBytes / 16);
+        this.limitBytes = targetBytes == 0 ? 0 : Math.min(maxBytes / 32 * 15, freeBytes - maxBytes / 16);
     }
 
     private static long evictableBytes(CacheUse cache) {
