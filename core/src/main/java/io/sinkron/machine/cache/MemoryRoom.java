@@ -16,13 +16,13 @@ import org.jspecify.annotations.NullMarked;
  *
  * <pre>
  *   mark     at most   and leaves free   beyond it
- *   target   3/8       3/16          the cache with most loaded bytes loses its oldest loaded values
+ *   target   3/8       3/16              the cache with most loaded bytes loses its oldest loaded values
  *   limit    15/32     1/16              no further value is stored; dead keys count for this mark, too
  * </pre>
  *
  * <p>The limit is below a half, because other members' unsaved values aren't seen. Loaded values give way while other
- * data grows. A bounded cache loses its oldest entries beyond its bound. Each
- * eviction goes a little below its mark, so that one step takes many entries. Immutable.
+ * data grows. A bounded cache loses its oldest entries beyond its bound. Each eviction goes a little below its mark, so
+ * that one step takes many entries. Immutable.
  */
 @NullMarked
 final class MemoryRoom {
