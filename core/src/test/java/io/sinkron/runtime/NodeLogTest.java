@@ -26,6 +26,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -98,11 +100,15 @@ class NodeLogTest {
                 log.warn("says");
             }
         }
-        int counted = 0;
-        for (int i = 0; i < 1_025; i++) {
-            counted += lines.take().matches("Node n1 has lost 97[567] lines of its log.*") ? 1 : 0;
+        // Takes every line, so that none arrives during the next test.
+        int accounted = 0;
+        while (accounted < 2_000) {
+            String line = lines.take();
+            Matcher lost = Pattern.compile("Node n1 has lost ([0-9]+) lines of its log.*")
+                    .matcher(line);
+            accounted += lost.matches() ? Integer.parseInt(lost.group(1)) : line.equals("Node n1 says") ? 1 : 0;
         }
-        assertEquals(1, counted);
+        assertEquals(2_000, accounted);
     }
 
     @Test
