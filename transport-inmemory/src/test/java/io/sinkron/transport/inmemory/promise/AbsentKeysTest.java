@@ -11,6 +11,7 @@ import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,5 +70,19 @@ class AbsentKeysTest {
         assertThrows(
                 UnavailableException.class,
                 () -> three.call(reader, () -> blocked(reader).get("anna")));
+    }
+
+    @Test
+    void aSimulatedThreadThatPollsAKeyLetsOthersRun() {
+        CompletableFuture<Long> seen = three.begin(1, () -> {
+            Optional<Long> value = Optional.empty();
+            while (value.isEmpty()) {
+                value = blocked(1).get("anna");
+            }
+            return value.get();
+        });
+        three.pass(Duration.ofMillis(100));
+        three.run(0, () -> blocked(0).put("anna", 1L));
+        assertEquals(1L, three.await(seen));
     }
 }

@@ -67,6 +67,11 @@ import java.util.random.RandomGenerator;
  */
 public final class SimulatedProcess {
     private static final Answer LOST = new Refusal.OutcomeUnknown("the node crashed");
+    /** So many local reads of caches at one instant are taken for a loop that polls. */
+    private static final int POLLING_READS = 10_000;
+
+    private static final long POLLING_PAUSE_NANOS = 10_000_000;
+
     /** How long after an event the thread runs that waits for it, at most. */
     private static final long MOST_WAKE_NANOS = 40_000;
 
@@ -374,6 +379,9 @@ public final class SimulatedProcess {
     }
 
     private final class VirtualPlatform extends Platform implements SteppedThreads.Process {
+        private long lastReadNanos;
+        private int readsAtOnce;
+
         @Override
         public NodeId node() {
             return id();
@@ -390,8 +398,14 @@ public final class SimulatedProcess {
             return node.localNanos();
         }
 
+        /** Only local reads of caches use this clock. They take no time, so a thread that polls with them is put to sleep. */
         @Override
         public long nanosRoundedUp() {
+            readsAtOnce = node.localNanos() == lastReadNanos ? readsAtOnce + 1 : 0;
+            lastReadNanos = node.localNanos();
+            if (readsAtOnce >= POLLING_READS && Thread.currentThread() instanceof SteppedThread) {
+                SteppedThreads.current().await(new CompletableFuture<>(), POLLING_PAUSE_NANOS);
+            }
             return node.localNanos();
         }
 
