@@ -1,9 +1,9 @@
 package io.sinkron.common;
 
-import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToLongFunction;
 
 /**
  * Estimates the heap that replicated objects occupy, for the state's budget. An estimate depends only on the content,
@@ -39,11 +39,11 @@ public final class HeapSize {
         return BYTES + bytes.size();
     }
 
-    /** Returns the size of an answer that consists of several. */
-    public static long ofAnswers(List<? extends Answer> answers) {
+    /** Returns the size of an object that consists of these parts. */
+    public static <T> long of(List<? extends T> parts, ToLongFunction<T> bytes) {
         long size = OBJECT;
-        for (Answer answer : answers) {
-            size += answer.heapBytes();
+        for (T part : parts) {
+            size += bytes.applyAsLong(part);
         }
         return size;
     }

@@ -4,7 +4,6 @@ import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.cache.LineState;
 import io.sinkron.common.Timers;
-import io.sinkron.machine.cache.CacheController.Holds;
 import io.sinkron.machine.cache.Context.Outbox.MemoryUse;
 import io.sinkron.machine.cache.PendingCalls.PendingCall;
 import io.sinkron.machine.cache.Region.Link;
@@ -205,7 +204,7 @@ final class Line extends Link<Line> {
          */
         long rescueEpoch;
         /**
-         * The call whose function works on the value, and for which the line is held ({@link Holds}); null for none.
+         * The call whose function works on the value, and for which the line is held ({@code Holds}); null for none.
          */
         PendingCall computing;
         /** The timer that ends that hold. */
@@ -249,7 +248,7 @@ final class Line extends Link<Line> {
 
     /**
      * The states of a line at a cache controller. Named as in Sorin, Hill and Wood, "A Primer on Memory Consistency and
-     * Cache Coherence": from, to, and what the line waits for (D data, A acknowledgement). {@link CacheController} has
+     * Cache Coherence": from, to, and what the line waits for (D data, A acknowledgement). {@code CacheController} has
      * the table of transitions.
      */
     enum ControllerState {

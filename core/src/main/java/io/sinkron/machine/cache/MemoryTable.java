@@ -512,7 +512,7 @@ public final class MemoryTable {
 
             @Override
             public long heapBytes() {
-                return HeapSize.ofAnswers(answers);
+                return HeapSize.of(answers, Answer::heapBytes);
             }
         }
     }

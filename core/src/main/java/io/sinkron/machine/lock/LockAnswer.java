@@ -241,7 +241,7 @@ public sealed interface LockAnswer extends Answer {
         public String detail() {
             if (keptMillis > 0) {
                 return "The lock '" + lock + "' has no holder, but is kept for another " + keptMillis
-                        + " ms: its last holder asked for a least time";
+                        + " ms: it was acquired with holdAtLeast";
             }
             String first =
                     holders.isEmpty() ? "" : " (" + who(holders.get(0).owner()) + (holders.size() > 1 ? ", …)" : ")");

@@ -14,7 +14,6 @@ import io.sinkron.machine.lock.LockRecord.LockImage;
 import io.sinkron.machine.lock.LockRecord.RememberedImage;
 import io.sinkron.machine.lock.LockRecord.TicketImage;
 import io.sinkron.machine.lock.LockRecord.WaitImage;
-import io.sinkron.machine.lock.LockTable.LockReader;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -499,7 +498,7 @@ final class LockModel {
         Wait next;
         /** Used by {@link WaitForGraph}: the last search that visited this wait. */
         long searched;
-        /** Used by {@link LockReader}: its position in the queue, from 1. */
+        /** Used by {@code LockReader}: its position in the queue, from 1. */
         int position;
 
         Wait(Request request, Lock lock, LockMode mode) {

@@ -27,7 +27,7 @@ public sealed interface QueueReply extends Answer {
 
         @Override
         public long heapBytes() {
-            return HeapSize.ofAnswers(answers);
+            return HeapSize.of(answers, Answer::heapBytes);
         }
     }
 
@@ -45,7 +45,7 @@ public sealed interface QueueReply extends Answer {
 
         @Override
         public long heapBytes() {
-            long size = HeapSize.of(queue) + HeapSize.ofAnswers(answers);
+            long size = HeapSize.of(queue) + HeapSize.of(answers, Answer::heapBytes);
             for (QueueAnswer answer : answers) {
                 for (String receipt : stale(answer)) {
                     size += HeapSize.of(receipt);
