@@ -10,7 +10,7 @@ import java.util.OptionalLong;
  * The options of a single put. An option that isn't set is as the cache's {@link CacheConfig} has it. Immutable.
  *
  * <pre>{@code
- * cache.putAsync("k", value, PutOptions.DEFAULT.living(Duration.ofMinutes(5)), CallOptions.DEFAULT);
+ * cache.putAsync("k", value, PutOptions.DEFAULT.timeToLive(Duration.ofMinutes(5)), CallOptions.DEFAULT);
  * }</pre>
  *
  * @param timeToLive how long the entry lives at most: zero for ever, or 1 ms to 30 days
@@ -59,8 +59,19 @@ public record PutOptions(
      *
      * @param time 1 ms to 30 days; zero for ever
      */
-    public PutOptions living(Duration time) {
+    public PutOptions timeToLive(Duration time) {
         return new PutOptions(Optional.of(time), durability, ifVersion, isLoaded);
+    }
+
+    /**
+     * {@return the same with a time to live; zero for ever}
+     *
+     * @param time 1 ms to 30 days; zero for ever
+     * @deprecated use {@link #timeToLive(Duration)}
+     */
+    @Deprecated(since = "0.3.0")
+    public PutOptions living(Duration time) {
+        return timeToLive(time);
     }
 
     /**

@@ -433,7 +433,7 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
 
     @Override
     public long put(K key, V value, Duration timeToLive) {
-        return Blocking.join(() -> putAsync(key, value, PutOptions.DEFAULT.living(timeToLive), defaults()));
+        return Blocking.join(() -> putAsync(key, value, PutOptions.DEFAULT.timeToLive(timeToLive), defaults()));
     }
 
     @Override

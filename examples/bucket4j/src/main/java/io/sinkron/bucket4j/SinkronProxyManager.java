@@ -120,7 +120,7 @@ public final class SinkronProxyManager<K> extends AbstractCompareAndSwapBasedPro
             long millis = expiration.calculateTimeToLiveMillis(state, currentTimeNanos());
             // A bucket that expired early would come back full.
             boolean isKept = millis < 0 || millis > CacheConfig.MAX_TTL_MILLIS;
-            PutOptions how = PutOptions.DEFAULT.living(Duration.ofMillis(isKept ? 0 : Math.max(1, millis)));
+            PutOptions how = PutOptions.DEFAULT.timeToLive(Duration.ofMillis(isKept ? 0 : Math.max(1, millis)));
             return version == 0
                     ? cache.putIfAbsentAsync(key, after, how, options(timeoutNanos))
                             .thenApply(Optional::isEmpty)

@@ -42,7 +42,7 @@ final class CacheStore {
     private static final PutOptions AS_VALUE = PutOptions.DEFAULT.asLoaded();
 
     /** Ten minutes are the longest load that is stored, and the life of a mark whose load has failed. */
-    private static final PutOptions AS_MARK = AS_VALUE.living(Duration.ofMinutes(10));
+    private static final PutOptions AS_MARK = AS_VALUE.timeToLive(Duration.ofMinutes(10));
 
     private static final Optional<CacheEntry<Bytes>> ABSENT = Optional.empty();
 

@@ -126,7 +126,7 @@ final class CacheRoutes {
         Duration ttl = Duration.ofMillis(body.integer("ttl_ms", 1, QueueSettings.MAX_DELAY_MILLIS, 0));
         Durability durability = body.choice("durability", DURABILITIES, Durability.BACKED_UP);
         body.end();
-        PutOptions how = PutOptions.DEFAULT.living(ttl).durable(durability);
+        PutOptions how = PutOptions.DEFAULT.timeToLive(ttl).durable(durability);
         Preconditions conditions = Preconditions.of(request, ifVersion);
         CallOptions options = Input.idempotent(request);
         return Pending.of(put(key, value, how, conditions, options))

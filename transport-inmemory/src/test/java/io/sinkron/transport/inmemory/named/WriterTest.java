@@ -165,7 +165,7 @@ class WriterTest {
             mayWrite.await();
         };
         CompletableFuture<Long> put = caches.get(0)
-                .putAsync("k", 2L, PutOptions.DEFAULT.living(Duration.ofMillis(50)), PATIENT)
+                .putAsync("k", 2L, PutOptions.DEFAULT.timeToLive(Duration.ofMillis(50)), PATIENT)
                 .toCompletableFuture();
         Poll.until(() -> isWriting.getCount() == 0);
         Poll.until(() -> caches.get(1).get("k").equals(Optional.of(1L)));

@@ -140,7 +140,7 @@ final class OddArguments {
                     ? settings.maxDeliveries(smallNumber()).maxLength(number()).retention(time())
                     : settings;
         } else if (type == PutOptions.class) {
-            return isOdd() ? PutOptions.DEFAULT.living(time()) : PutOptions.DEFAULT;
+            return isOdd() ? PutOptions.DEFAULT.timeToLive(time()) : PutOptions.DEFAULT;
         } else if (type == ConsumerOptions.class) {
             ConsumerOptions options =
                     ConsumerOptions.defaults().prefetch(smallNumber()).retryDelay(time(), time());
