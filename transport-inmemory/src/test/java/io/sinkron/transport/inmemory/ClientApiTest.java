@@ -215,7 +215,8 @@ class ClientApiTest {
     void neighbouringReleasesSettleOnAVersionAndOthersSayWhyTheyDoNot() throws Exception {
         Release member = new Release(network.transport(N1), new VersionRange(1, 2));
         pod("n1", member).awaitReady(PATIENCE);
-        client("older").queue("q", Codec.utf8()).send("m");
+        pod("older", new Release(network.transport(NodeId.of("older")), new VersionRange(1, 1)))
+                .awaitReady(PATIENCE);
         assertEquals(Set.of(1), member.used);
 
         Release newer = new Release(network.transport(NodeId.of("newer")), new VersionRange(2, 3));
