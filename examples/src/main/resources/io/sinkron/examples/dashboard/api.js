@@ -19,6 +19,12 @@ export class Problem extends Error {
   }
 }
 
+/** How far the server's clock is ahead of the browser's. The Date field has whole seconds, so a small gap counts as none. */
+let gapMillis = 0;
+
+/** The time by the server's clock, which has stamped the events. */
+export const serverNow = () => Date.now() + gapMillis;
+
 let askForToken = async () => null;
 
 /** Sets what asks the user for a token; it returns null if he gives none. */
@@ -31,6 +37,8 @@ function headers() {
 
 async function send(path, options) {
   const response = await fetch(path, { ...options, headers: { ...headers(), ...options?.headers }, cache: 'no-store' });
+  const gap = Date.parse(response.headers.get('Date')) + 1_000 - Date.now();
+  gapMillis = Math.abs(gap) > 5_000 ? gap : 0;
   if (response.status !== 401) return response;
   const token = await askForToken();
   if (!token) return response;
@@ -93,7 +101,7 @@ function take(type, text) {
     seen.add(text);
   }
   history.push(event);
-  const oldest = Date.now() - HISTORY_MILLIS;
+  const oldest = serverNow() - HISTORY_MILLIS;
   let gone = Math.max(0, history.length - MAX_HISTORY);
   while (gone < history.length && history[gone].at_ms < oldest) gone++;
   history.splice(0, gone);

@@ -1,6 +1,6 @@
 // The nodes: what is wrong, who leads, who owns what, and what happened in the last 15 minutes.
 
-import { get, history, segment, post } from './api.js';
+import { get, history, segment, post, serverNow } from './api.js';
 import { h, s, show, bytes, number, count, clock, shortened } from './dom.js';
 import { headline, missing } from './findings.js';
 
@@ -40,7 +40,7 @@ function kind(event) {
 
 function lanes(status) {
   const members = status.client ? [...status.members, { id: status.node, http: 'own' }] : status.members;
-  const now = Date.now();
+  const now = serverNow();
   const past = [...history].sort((a, b) => a.at_ms - b.at_ms);
   const width = Math.max(300, box.querySelector('.lanes-box').clientWidth);
   const left = width < 600 ? 34 : 70;

@@ -216,6 +216,15 @@ class DashboardTest {
         }
     }
 
+    @Order(5)
+    @Test
+    void aBrowserWithAWrongClockShowsTheEventsAllTheSame() throws Exception {
+        open("cluster", WIDE, ".lanes .mark", "");
+        go("queues", "h1", "queue");
+        browser.evaluate("(real => { Date.now = () => real() + 3_600_000; })(Date.now) ?? null");
+        go("cluster", ".lanes .mark", "");
+    }
+
     private static Sinkron client(String name, String address) throws Exception {
         return Sinkron.client()
                 .node(name)
