@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -136,6 +137,7 @@ class CacheSettingsTest {
     }
 
     @Test
+    @Tag("slow")
     void cachedValuesLeaveRoomForMessages() {
         try (var app = Apps.start(
                 Search.class, "sinkron.state-budget=16MB", "sinkron.cache-defaults.durability=write-through")) {

@@ -44,6 +44,7 @@ import org.hibernate.Hibernate;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.cache.annotation.CacheEvict;
@@ -386,6 +387,7 @@ class JpaTest {
     }
 
     @Test
+    @Tag("slow")
     void aMessageThatTheQueueWouldRefuseFailsBeforeTheCommit() {
         Message<String> message = Message.of("order");
         List<IntFunction<Message<String>>> beyondLimit = List.of(

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.availability.ApplicationAvailability;
@@ -245,6 +246,7 @@ class OutageTest {
     }
 
     @Test
+    @Tag("slow")
     void anApplicationStartsBeforeItsClusterAndUsesItLater() throws IOException {
         String address = "127.0.0.1:" + FreePorts.next();
         try (var app = Apps.start(
