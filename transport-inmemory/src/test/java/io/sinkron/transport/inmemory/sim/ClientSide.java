@@ -49,6 +49,15 @@ final class ClientSide implements Environment {
     }
 
     @Override
+    public double drift() {
+        return nodes.values().stream()
+                        .mapToInt(SimulatedNode::mostRatePpm)
+                        .max()
+                        .orElse(0)
+                / 1e6;
+    }
+
+    @Override
     public long nowNanos() {
         return world.scheduler().nowNanos();
     }

@@ -128,6 +128,7 @@ public abstract class SimulatedHost {
     private long readAtNanos;
     private long suspendedNanos;
     private long suspendedAtNanos;
+    private int mostRatePpm;
     private int starts;
     private int processes;
     private boolean turnScheduled;
@@ -222,6 +223,12 @@ public abstract class SimulatedHost {
     /** How its process behaves from now on; the clock's rate from the next start. */
     public void quality(NodeQuality newQuality) {
         quality = newQuality;
+        mostRatePpm = Math.max(mostRatePpm, newQuality.maxRatePpm());
+    }
+
+    /** Returns how fast its clock may be at any start of this run so far, in millionths. */
+    public int mostRatePpm() {
+        return mostRatePpm;
     }
 
     /** Starts it. Does nothing if it runs. */

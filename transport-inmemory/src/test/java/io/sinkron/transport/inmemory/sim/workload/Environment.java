@@ -23,6 +23,11 @@ public interface Environment {
     /** All nodes, up or down. */
     List<NodeId> nodes();
 
+    /** Returns the part by which a member's clock may be faster than true time. */
+    default double drift() {
+        return 0;
+    }
+
     /** Returns a node, for an operator who stops and starts it. */
     SimulatedNode node(NodeId id);
 

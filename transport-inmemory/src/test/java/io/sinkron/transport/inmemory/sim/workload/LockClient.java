@@ -142,7 +142,7 @@ final class LockClient {
 
     private void open() {
         home = Attempts.anyNode(environment);
-        LockSessionState opening = new LockSessionState(name + "-" + sessions++);
+        LockSessionState opening = new LockSessionState(name + "-" + sessions++, environment.drift());
         long ttlMillis = random.nextLong(1_000, 6_000);
         long asked = environment.nowNanos();
         var command = new LockCommand.OpenSession(opening.id(), ttlMillis, name, home);

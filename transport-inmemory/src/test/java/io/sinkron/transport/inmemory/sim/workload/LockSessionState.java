@@ -5,19 +5,19 @@ import java.util.Set;
 
 /** A session as its client sees it: alive for sure until a time, counted from when the last confirmed keepalive was asked. */
 final class LockSessionState {
-    /** Both clocks, the client's and the leader's, may be off by 500 ppm each; this is twice that. */
-    private static final double DRIFT_MARGIN = 0.002;
-
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final String id;
+    private final double drift;
     private final Set<String> locks = new LinkedHashSet<>();
     private final Set<String> mayHaveEnded = new LinkedHashSet<>();
     private long validUntilNanos = Long.MIN_VALUE;
     private boolean lapsed;
     private boolean over;
 
-    LockSessionState(String id) {
+    /** @param drift the part by which the leader's clock may be fast; this client counts in true time */
+    LockSessionState(String id, double drift) {
+        this.drift = drift;
         this.id = id;
     }
 
@@ -27,7 +27,7 @@ final class LockSessionState {
 
     /** A keepalive (or the opening) asked at this time was confirmed. */
     void confirmed(long askedAtNanos, long ttlMillis) {
-        long lasts = (long) (ttlMillis * NANOS_PER_MILLI * (1 - DRIFT_MARGIN));
+        long lasts = (long) (ttlMillis * NANOS_PER_MILLI / (1 + drift));
         validUntilNanos = Math.max(validUntilNanos, askedAtNanos + lasts);
     }
 

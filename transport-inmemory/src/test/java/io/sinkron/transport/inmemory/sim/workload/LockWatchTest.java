@@ -71,7 +71,7 @@ class LockWatchTest {
     }
 
     private static LockSessionState session(String id) {
-        LockSessionState session = new LockSessionState(id);
+        LockSessionState session = new LockSessionState(id, 0.002);
         session.confirmed(0, 2_000);
         return session;
     }
