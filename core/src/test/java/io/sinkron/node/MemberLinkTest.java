@@ -257,4 +257,13 @@ class MemberLinkTest {
                 member.all(Disconnect.class).size());
         assertFalse(member.isReady());
     }
+
+    @Test
+    void theNextKeepAliveOfASessionMayHaveALittleMoreTime() {
+        member.welcome(ALONE).answersPings = false;
+        LongStream.of(600, 800, 5_000)
+                .forEach(millis -> member.call(millis, (id, deadline) -> new Call.KeepAlive(id, deadline, "s")));
+        member.pass(1_000);
+        assertEquals(150 + 400, member.times(Disconnect.class).get(0));
+    }
 }

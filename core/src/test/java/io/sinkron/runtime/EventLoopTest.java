@@ -1,8 +1,10 @@
 package io.sinkron.runtime;
 
+import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -268,5 +270,29 @@ class EventLoopTest {
         assertThrows(IllegalStateException.class, () -> start(SELF));
         assertTrue(told.containsKey("close"));
         released.get();
+    }
+
+    @Test
+    void theLoopClosesNothingWhileAnotherThreadRunsATurn() throws Exception {
+        start(SELF, PEER);
+        Thread test = Thread.currentThread();
+        CompletableFuture<Boolean> closed = new CompletableFuture<>();
+        CompletableFuture<Boolean> wasClosedInTurn = new CompletableFuture<>();
+        hooks.put("close", () -> closed.complete(true));
+        hooks.put("flush", () -> {
+            if (Thread.currentThread().equals(test)) {
+                loop.halt();
+                wasClosedInTurn.complete(
+                        Uninterrupted.await(closed, ofMillis(100).toNanos()));
+            }
+        });
+        // Now and then the node's own thread is awake, and runs the turn.
+        for (int round = 1; !wasClosedInTurn.isDone(); round++) {
+            Thread.sleep(1);
+            receiver().receivedMore(PEER, 1, new RaftMessage.PreVoteRequest(1, 0, 0, round));
+            receiver().receivedAll();
+        }
+        assertFalse(wasClosedInTurn.get());
+        closed.get();
     }
 }

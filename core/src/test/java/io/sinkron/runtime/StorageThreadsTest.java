@@ -53,7 +53,7 @@ class StorageThreadsTest {
                             : read.call()),
             mailbox,
             number -> {},
-            (to, message) -> sent.add(message),
+            (to, message) -> assertTrue(Thread.currentThread().isDaemon() && sent.add(message)),
             () -> {},
             (what, cause) -> failures.add(what));
 

@@ -259,4 +259,11 @@ class TrackedFutureTest {
         platform.awaitThreads(ofSeconds(20).toNanos());
         assertEquals(0, runs.get());
     }
+
+    @Test
+    void aGrantGoesBackIfAStageAfterItIsOvertaken() {
+        var unused = future.exceptionally(failure -> "")
+                .acceptEither(CompletableFuture.completedFuture("faster"), value -> {});
+        assertEquals(1, revoked.get());
+    }
 }

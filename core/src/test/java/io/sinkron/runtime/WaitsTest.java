@@ -131,4 +131,21 @@ class WaitsTest {
         thread.join();
         assertEquals(1, attempts.get());
     }
+
+    @Test
+    void aThreadGetsItsLoaderBackFromCodeThatThrows() {
+        ClassLoader ordinary = Thread.currentThread().getContextClassLoader();
+        ClassLoader own = new ClassLoader(ordinary) {};
+        Thread.currentThread().setContextClassLoader(own);
+        try {
+            assertThrows(
+                    IllegalStateException.class,
+                    () -> platform.runForApplication(() -> {
+                        throw new IllegalStateException();
+                    }));
+            assertSame(own, Thread.currentThread().getContextClassLoader());
+        } finally {
+            Thread.currentThread().setContextClassLoader(ordinary);
+        }
+    }
 }

@@ -7,6 +7,7 @@ import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
+import io.sinkron.cluster.MembershipChange;
 import io.sinkron.common.ClientVersion;
 import io.sinkron.machine.client.ClientLimits;
 import io.sinkron.machine.client.ClientMessage;
@@ -168,5 +169,26 @@ class CallRelayTest {
                 List.of(new Returned(4, true), new Returned(0, false), new Returned(1, true), new Returned(2, false)),
                 returned());
         assertEquals(List.of("cancel 0", "cancel 1", "cancel 2", "cancel 3"), told);
+    }
+
+    @Test
+    void aMemberIsBusyFromExactlyItsLimitOn() {
+        load.clients(4);
+        untilRefused(client(), DESCRIBE, 0);
+        IntStream.range(0, 8_192).forEach(i -> request(client, DESCRIBE, 0));
+        assertEquals(8_192, untilRefused(client(), DESCRIBE, 0));
+    }
+
+    @Test
+    void aChangeOfTheMembersIsARepetitionFromItsSecondAttemptOn() {
+        ClientRequest change = new ClientRequest.Reconfigure(MembershipChange.remove(NodeId.of("n2")));
+        IntStream.of(1, 2)
+                .forEach(
+                        attempt -> relay.request(client, new ClientMessage.Request(attempt, 1, attempt, change), 1, 0));
+        assertEquals(
+                List.of(false, true),
+                made.stream()
+                        .map(call -> ((Call.Reconfigure) call).isRepeated())
+                        .toList());
     }
 }

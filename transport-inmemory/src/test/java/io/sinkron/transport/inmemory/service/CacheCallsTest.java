@@ -32,6 +32,7 @@ import io.sinkron.cache.CacheMismatchException;
 import io.sinkron.cache.CacheStatistics;
 import io.sinkron.cache.CacheWriter;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.ComputeFailedException;
 import io.sinkron.cache.LineState;
 import io.sinkron.cache.LoadFailedException;
 import io.sinkron.cache.PutOptions;
@@ -394,6 +395,7 @@ class CacheCallsTest {
         CoherentCache<String, String> cache = withWriter(() -> node.pass(3_500));
         WriterFailedException withdrawn = assertThrows(WriterFailedException.class, () -> cache.put("k", "v"));
         assertRefusal("writer-failed", "it took longer than PT3S; the cache hasn't got it", withdrawn);
+        assertRefusal("writer-failed", "of the key k of", withdrawn);
         assertTrue(withdrawn.isRetryable());
         assertEquals(Refusal.Effect.UNKNOWN, withdrawn.refusal().effect());
         node.answer(Update.class, UNAVAILABLE);
@@ -577,6 +579,7 @@ class CacheCallsTest {
                 List.of(Set.of("c"), Set.of()),
                 node.calls(Listen.class).stream().map(Listen::regions).toList());
         assertEquals(1, node.calls(Call.RemoveRegion.class).size());
+        assertFalse(node.hasListeners());
     }
 
     @Test
@@ -640,5 +643,19 @@ class CacheCallsTest {
         node.pass(100);
         assertEquals(List.of(new CacheEvent.Missed<>(3)), events);
         assertEquals(3, subscription.lost());
+    }
+
+    @Test
+    void aFunctionThatFailsIsSlowByItsTimeAlone() {
+        CoherentCache<String, String> cache = open();
+        for (long millis : List.of(0L, 1_100L)) {
+            assertThrows(
+                    ComputeFailedException.class,
+                    () -> cache.compute("k", (key, old) -> {
+                        node.pass(millis);
+                        throw new IllegalStateException("by the test");
+                    }));
+        }
+        assertEquals(1, cache.statistics().slowComputes());
     }
 }

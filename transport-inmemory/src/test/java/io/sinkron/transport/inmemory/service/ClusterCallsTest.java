@@ -14,11 +14,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.BadRequestException;
 import io.sinkron.IndeterminateException;
 import io.sinkron.NodeId;
+import io.sinkron.Subscription;
 import io.sinkron.UnavailableException;
 import io.sinkron.cluster.ChangeInProgressException;
 import io.sinkron.cluster.ClusterMember;
 import io.sinkron.cluster.ClusterService;
 import io.sinkron.cluster.MembershipChange;
+import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.Setting;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cache.CacheOptions;
@@ -30,6 +32,7 @@ import io.sinkron.runtime.SnapshotLoans;
 import io.sinkron.service.Departure;
 import io.sinkron.transport.inmemory.service.InterceptedNode.Rule;
 import java.io.InputStream;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -137,5 +140,18 @@ class ClusterCallsTest {
         departure.giveUpVote(ofSeconds(1));
         departure.remove(ofSeconds(1));
         assertEquals(3, node.calls(Reconfigure.class).size());
+    }
+
+    @Test
+    void aSubscriberSeesAVoterJoinUntilItHasCaughtUp() {
+        List<NodeEvent> events = new ArrayList<>();
+        try (Subscription subscription = cluster.subscribe(events::add)) {
+            var unused = cluster.reconfigureAsync(MembershipChange.addVoter(NodeId.of("n2"), ""), DEFAULT);
+            node.until(() -> events.stream().anyMatch(NodeEvent.MembersChanged.class::isInstance));
+            assertEquals(0, subscription.lost());
+        }
+        assertEquals(
+                List.of(ClusterMember.Part.VOTER, ClusterMember.Part.JOINING),
+                cluster.members().stream().map(ClusterMember::part).toList());
     }
 }

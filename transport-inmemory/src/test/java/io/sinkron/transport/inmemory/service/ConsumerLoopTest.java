@@ -341,6 +341,7 @@ class ConsumerLoopTest {
         queue.send("slow");
         long sent = node.millis();
         assertAbout(asked + 54_000, node.await(interrupted));
+        assertTrue(last(Extend.class) < asked + 53_900);
         assertAbout(sent + 100, node.times(Extend.class).get(1));
     }
 

@@ -245,6 +245,7 @@ final class InterceptedNode implements InvocationInterceptor {
 
             @Override
             public void close() {
+                listeners.remove(listener);
                 subscription.close();
             }
         };
@@ -306,6 +307,10 @@ final class InterceptedNode implements InvocationInterceptor {
 
     List<Command.CommandId> grants() {
         return grants;
+    }
+
+    boolean hasListeners() {
+        return !listeners.isEmpty();
     }
 
     boolean wasCancelled(Class<?> subject) {
