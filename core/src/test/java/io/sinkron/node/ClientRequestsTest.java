@@ -165,6 +165,17 @@ class ClientRequestsTest {
     }
 
     @Test
+    void atItsDeadlineARequestIsUnknownOnlyIfItWasSent() {
+        long sent = member.call(100, operation(new QueueOp.Purge()));
+        member.pass(100);
+        member.reset();
+        long unsent = member.call(100, operation(new QueueOp.Purge()));
+        member.pass(100);
+        assertInstanceOf(Refusal.OutcomeUnknown.class, member.answer(sent));
+        assertInstanceOf(Refusal.Unavailable.class, member.answer(unsent));
+    }
+
+    @Test
     void aRequestThatBreaksNineConnectionsEndsAndOneThatIsReturnedGoesOn() {
         long call = member.call(60_000, RECONFIGURE);
         for (int i = 0; i < 20; i++) {

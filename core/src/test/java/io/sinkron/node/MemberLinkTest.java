@@ -266,4 +266,12 @@ class MemberLinkTest {
         member.pass(1_000);
         assertEquals(150 + 400, member.times(Disconnect.class).get(0));
     }
+
+    @Test
+    void anAnswerMakesThePingNeedless() {
+        member.welcome(ALONE).call(9_000, PURGE);
+        member.send(new Answered(1, new QueueAnswer.Purged(0)));
+        member.pass(2_000);
+        assertEquals(List.of(2_000L), member.times(Ping.class));
+    }
 }

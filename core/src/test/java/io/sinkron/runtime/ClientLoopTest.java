@@ -1,6 +1,6 @@
 package io.sinkron.runtime;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
+import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -26,6 +25,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class ClientLoopTest {
     private final BlockingQueue<Connection> attempts = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Object> closedAttempts = new LinkedBlockingQueue<>();
     private final BlockingQueue<Object> greeted = new LinkedBlockingQueue<>();
     private final CompletableFuture<Connection.Context> context = new CompletableFuture<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -45,6 +45,7 @@ class ClientLoopTest {
     private Connection connection() {
         Connection connection = proxy(Connection.class, (proxy, method, arguments) -> switch (method.getName()) {
             case "send" -> greeted.add(proxy);
+            case "close" -> closedAttempts.add(proxy);
             case "version" -> ClientVersion.HIGHEST;
             default -> "address";
         });
@@ -68,17 +69,15 @@ class ClientLoopTest {
     }
 
     @Test
-    void theAttemptThatOpensIsGreetedAlthoughAnEarlierOneHangs() throws Exception {
+    void theAttemptThatOpensIsGreetedAndOneThatHangsIsClosed() throws Exception {
         ClientLoop loop = start(new SystemPlatform("test"), false);
         try {
-            attempts.take();
+            Connection first = attempts.take();
             Connection second = attempts.take();
             context.get().listener().opened(second);
             assertSame(second, greeted.take());
-            context.get().listener().closed(second, "by the test");
-            while (attempts.poll(20, TimeUnit.MILLISECONDS) == null) {
-                assertFalse(loop.whenStopped().isDone());
-            }
+            loop.shutdown(ofSeconds(20));
+            assertTrue(closedAttempts.contains(first));
         } finally {
             loop.halt();
         }

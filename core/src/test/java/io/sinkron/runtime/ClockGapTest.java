@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.sinkron.wal.FileDisk;
 import io.sinkron.wal.FileLogOptions;
 import io.sinkron.wal.FileLogStore;
+import io.sinkron.wal.VolatileLogStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -54,5 +55,14 @@ class ClockGapTest {
         nextStart(57 * YEAR, 56 * YEAR, 0);
         assertEquals(56 * YEAR + HOUR, nextStart(56 * YEAR + 900, 56 * YEAR, 56 * YEAR + HOUR));
         assertEquals(List.of(), warnings);
+    }
+
+    @Test
+    void onlyAClockThatIsMoreThanFiveSecondsAheadCounts() throws IOException {
+        ClockGap gap = new ClockGap(new VolatileLogStore(1), Runnable::run, warning -> {});
+        for (long millis : new long[] {5_000, 5_001, -HOUR}) {
+            gap.observe(YEAR + millis, YEAR);
+            assertEquals(millis == 5_001 ? millis : 0, gap.aheadMillis());
+        }
     }
 }

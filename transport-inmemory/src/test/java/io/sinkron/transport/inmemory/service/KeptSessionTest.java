@@ -373,4 +373,12 @@ class KeptSessionTest {
         assertTrue(handle.isCancelled());
         assertEquals(List.of(), locks.administration().status("a").waiters());
     }
+
+    @Test
+    void aShortSessionRepeatsItsKeepAliveAfterATwentiethOfItsTime() {
+        node.answer(KeepAlive.class, UNAVAILABLE).once();
+        locks.openSession(ofSeconds(2), "");
+        node.pass(1_000);
+        assertGaps(node.times(KeepAlive.class), 100);
+    }
 }
