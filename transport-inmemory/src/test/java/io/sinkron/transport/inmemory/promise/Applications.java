@@ -1,5 +1,6 @@
 package io.sinkron.transport.inmemory.promise;
 
+import io.sinkron.NodeId;
 import io.sinkron.node.NodeLimits;
 import io.sinkron.node.NodeOptions;
 import io.sinkron.transport.inmemory.sim.Simulation;
@@ -12,6 +13,7 @@ import io.sinkron.transport.inmemory.sim.world.DiskQuality;
 import io.sinkron.transport.inmemory.sim.world.LinkQuality;
 import io.sinkron.transport.inmemory.sim.world.NodeQuality;
 import io.sinkron.transport.inmemory.sim.world.SeededRandom;
+import io.sinkron.transport.inmemory.sim.world.SimulatedClient;
 import io.sinkron.transport.inmemory.sim.world.SimulatedProcess;
 import io.sinkron.transport.inmemory.sim.world.StoreQuality;
 import java.time.Duration;
@@ -19,7 +21,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** The workload of one seed: an application with the seed's habits in the processes of members and clients, and the closing checks. */
 final class Applications implements ApplicationWorkload {
@@ -138,6 +142,9 @@ final class Applications implements ApplicationWorkload {
         if (habits.contains(Habit.SLOW_LINKS)) {
             limitRates(environment);
         }
+        if (habits.contains(Habit.BALANCER)) {
+            environment.clientNodes().forEach(client -> putBehindABalancer(client, environment));
+        }
         lifeCycle = new LifeCycle(run);
         Caches caches = new Caches(run);
         Ledger jobs = new Ledger(run, "jobs");
@@ -169,6 +176,22 @@ final class Applications implements ApplicationWorkload {
         List<Integer> megabits = List.of(1, 1, 2, 8, 30, 100, 1_000);
         environment.clientNodes().forEach(client -> client.rate(megabits.get(rates.nextInt(megabits.size()))));
         environment.nodes().forEach(member -> environment.node(member).rate(megabits.get(rates.nextInt(4, 7))));
+    }
+
+    /** The balancer takes the members in turn, also those that are down. Each fifth connection gets no answer. */
+    private static void putBehindABalancer(SimulatedClient client, Environment environment) {
+        String address = "balancer-of-" + client.id();
+        List<NodeId> members = environment.nodes();
+        AtomicInteger turn =
+                new AtomicInteger(environment.random().split(address).nextInt(15));
+        members.forEach(member -> client.connections().route(member.value(), Optional::empty));
+        client.connections()
+                .route(
+                        address,
+                        () -> turn.incrementAndGet() % 5 == 0
+                                ? Optional.empty()
+                                : Optional.of(members.get((turn.get() - turn.get() / 5) % members.size())));
+        client.servers(List.of(address));
     }
 
     private void add(Habit habit, Activity activity) {

@@ -66,6 +66,8 @@ enum Habit {
     BROKEN_CONNECTIONS(0.4),
     /** Links have rates from 1 to 1,000 Mbit/s, and clients fill theirs with long values and floods of short ones. */
     SLOW_LINKS(0.4),
+    /** Clients reach the members only through one address, which now and then leads to a dead machine. */
+    BALANCER(0.3),
     /** The members of clients crash, one at a time. It takes the place of all else that ends a member. */
     DYING_MEMBERS(0.2),
     /** The proxies of members reload, while all processes are well. The connections of clients break, too. */

@@ -41,6 +41,11 @@ public final class SimulatedClient extends SimulatedHost {
         this.servers = members.founders().keySet().stream().map(NodeId::value).toList();
     }
 
+    /** Returns the connections of all clients. */
+    public SimulatedConnections connections() {
+        return world.network().connections();
+    }
+
     /** Gives its next starts other addresses than those of the founders, such as a balancer's. */
     public void servers(List<String> addresses) {
         servers = addresses;
