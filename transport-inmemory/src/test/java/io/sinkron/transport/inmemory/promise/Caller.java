@@ -359,7 +359,8 @@ final class Caller {
                         || failure instanceof IllegalArgumentException
                         || (isOwnDoing && isGivenUp),
                 detail);
-        boolean isServed = run.isOrderly() || (isClient() && run.has(Habit.DYING_MEMBERS));
+        boolean isServed =
+                run.isOrderly() || (isClient() && run.has(Habit.DYING_MEMBERS) && !run.has(Habit.RELOADING_PROXIES));
         if (mustServe && isServed && !run.isClosing(process)) {
             // A wait may end before a client has its next member.
             boolean mayBeRefused = mayLoseItsMember() && !wait.isZero();

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 
 /** Keeps executors busy, closes nodes, and lets voters leave and return, while the other activities work. */
 final class LifeCycle implements Activity {
@@ -43,9 +44,9 @@ final class LifeCycle implements Activity {
             caller.repeat("closer", 8_000, () -> close(caller.tolerant()));
         }
         if (run.has(Habit.RELOADING_PROXIES)
-                && run.isOrderly()
-                && !run.has(Habit.CLOSING_NODES)
-                && !run.has(Habit.ODD_ARGUMENTS)) {
+                && !run.hasFailingNodes()
+                && Stream.of(Habit.CRASHING, Habit.LEAVING, Habit.CLOSING_NODES, Habit.ODD_ARGUMENTS)
+                        .noneMatch(run::has)) {
             ClusterService cluster = caller.node().cluster();
             long term = cluster.status().term();
             caller.repeat(

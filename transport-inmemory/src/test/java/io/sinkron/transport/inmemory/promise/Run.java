@@ -34,8 +34,14 @@ final class Run {
         return habits.contains(habit);
     }
 
-    /** Returns whether nodes fail for reasons outside of the applications. */
+    /** Returns whether nodes or their links fail for reasons outside of the applications. */
     boolean hasFaults() {
+        // A proxy that reloads loses messages, so a call with a short deadline may be refused.
+        return hasFailingNodes() || has(Habit.RELOADING_PROXIES);
+    }
+
+    /** Returns whether nodes crash, pause, restart or are cut off for reasons outside of the applications. */
+    boolean hasFailingNodes() {
         return has(Habit.COMMON_FAULTS) || has(Habit.ALL_FAULTS) || has(Habit.UPGRADING) || has(Habit.DYING_MEMBERS);
     }
 
@@ -46,10 +52,7 @@ final class Run {
 
     /** Returns whether all nodes serve during the whole run. */
     boolean isCalm() {
-        return isOrderly()
-                && !has(Habit.CLOSING_NODES)
-                && !has(Habit.BROKEN_CONNECTIONS)
-                && !has(Habit.RELOADING_PROXIES);
+        return isOrderly() && !has(Habit.CLOSING_NODES) && !has(Habit.BROKEN_CONNECTIONS);
     }
 
     /** Returns the true time in nanoseconds. */
