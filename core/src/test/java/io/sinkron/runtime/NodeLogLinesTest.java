@@ -11,6 +11,7 @@ import io.sinkron.NodeId;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.lock.LockOwner;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
@@ -24,17 +25,20 @@ import org.slf4j.LoggerFactory;
 class NodeLogLinesTest {
     private static final long SECOND = 1_000_000_000;
 
+    /** A test's last line is written after its end, so each test has a node of its own. */
+    private final String node = "rare-" + UUID.randomUUID();
+
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.sinkron.node");
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
     private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
         @Override
         protected void append(ILoggingEvent event) {
-            if (event.getFormattedMessage().startsWith("Node rare ")) {
+            if (event.getFormattedMessage().startsWith("Node " + node + " ")) {
                 lines.add(event.getFormattedMessage());
             }
         }
     };
-    private final NodeLog log = new NodeLog(NodeId.of("rare"), new SystemPlatform("test"), List::of);
+    private final NodeLog log = new NodeLog(NodeId.of(node), new SystemPlatform("test"), List::of);
 
     @BeforeEach
     void listen() {
@@ -78,7 +82,7 @@ class NodeLogLinesTest {
     @Test
     void aClientLogsItsMembersAndNotTheCluster() throws InterruptedException {
         log.startsAsClient("c", List.of("server"));
-        assertEquals("Node rare starts as a client of cluster 'c' at [server]", lines.take());
+        assertEquals("Node " + node + " starts as a client of cluster 'c' at [server]", lines.take());
         log.event(new NodeEvent.LockForced("a", List.of()), 0);
         assertLine("is a client of n1 at server", new NodeEvent.Connected(NodeId.of("n1"), "server"), 0);
         assertLine("leaves member n1: why", new NodeEvent.Disconnected(NodeId.of("n1"), "why"), 0);
