@@ -1,11 +1,13 @@
 package io.sinkron.transport.inmemory.promise;
 
+import io.sinkron.Bytes;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.SinkronException;
 import io.sinkron.cache.BulkResult;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.common.XxHash64;
 import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.ClusterSemaphore;
 import io.sinkron.lock.LockAdministration;
@@ -25,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -50,6 +53,9 @@ final class OddCalls implements Activity {
 
     private final Run run;
     private final Caches caches;
+
+    /** The keys under which calls of {@code sendLatest} may have left an id. Their quiet times may be days. */
+    private final Set<Bytes> latest = new TreeSet<>();
 
     OddCalls(Run run, Caches caches) {
         this.run = run;
@@ -102,6 +108,11 @@ final class OddCalls implements Activity {
             Object[] values = Stream.of(method.getGenericParameterTypes())
                     .map(arguments::of)
                     .toArray();
+            if (method.getName().startsWith("sendLatest")
+                    && values[0] instanceof String key
+                    && !arguments.hasInvalidText()) {
+                noteLatest((MessageQueue<?>) target, key);
+            }
             try {
                 return finish(method.invoke(target, values));
             } catch (InvocationTargetException | ExecutionException failed) {
@@ -115,6 +126,24 @@ final class OddCalls implements Activity {
             run.check(Promise.BAD_ARGUMENTS, isRefused, () -> method + " takes a lone surrogate: " + arguments);
         }
         use(caller, ending.value());
+    }
+
+    private void noteLatest(MessageQueue<?> queue, String key) {
+        if (Bytes.utf8(key).size() <= 128) {
+            latest.add(Bytes.utf8("sinkron:latest:" + Long.toHexString(XxHash64.hash(queue.name(), 0)) + ":" + key));
+        }
+    }
+
+    /** An id outlives its queue, as the guarantees say. It must have an end, which is too far to wait for. */
+    @Override
+    public void clear(Caller caller) {
+        CoherentCache<Bytes, Bytes> unnamed = caller.node().cache();
+        for (Bytes key : latest) {
+            caller.insist(Promise.NOTHING_LEFT, () -> unnamed.getEntry(key)).ifPresent(id -> {
+                run.check(Promise.NOTHING_LEFT, id.expiresAtMillis() > 0, () -> key + " stays for ever");
+                caller.insist(Promise.NOTHING_LEFT, () -> unnamed.remove(key));
+            });
+        }
     }
 
     private static Object finish(Object result) throws InterruptedException, ExecutionException {
