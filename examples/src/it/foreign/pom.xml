@@ -42,7 +42,6 @@
     <dependency>
       <groupId>io.sinkron</groupId>
       <artifactId>sinkron-transport-inmemory</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -16,6 +16,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
@@ -89,7 +90,11 @@ class FindingsOverHttpTest {
             api.call("POST", "/queues/jobs/enqueue", "{'messages':[{'body':'x'}]}")
                     .is(201);
             redis.stop();
-            await(() -> !api.call("GET", "/health/ready").isSuccess());
+            // Each service has its own connection, and notices the loss by itself.
+            for (String service : List.of("queues", "caches")) {
+                await(() -> !api.call("GET", "/health/ready?service=" + service).isSuccess());
+            }
+            api.call("GET", "/health/ready").is(503);
             api.call("GET", "/health/ready?service=locks").is(200);
             api.call("GET", "/health/ready?service=queues").is(503);
             api.call("GET", "/health/ready?service=caches").is(503);
