@@ -192,7 +192,7 @@ class ServerAsClientTest {
     }
 
     private void cluster() throws IOException, InterruptedException {
-        for (String path : List.of("/", "/openapi.yaml", "/health/live", "/ring", "/cluster/settings")) {
+        for (String path : List.of("/", "/openapi.yaml", "/health/live", "/findings", "/ring", "/cluster/settings")) {
             ok("GET", path);
         }
         await("the client is ready", () -> api.call("GET", "/health/ready").isSuccess());
