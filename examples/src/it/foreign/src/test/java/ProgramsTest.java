@@ -95,7 +95,7 @@ class ProgramsTest {
                                 "--module-path",
                                 LIBRARIES,
                                 "--add-modules",
-                                "io.sinkron.transport.netty,io.sinkron.redis",
+                                "io.sinkron.transport.netty,io.sinkron.transport.inmemory,io.sinkron.redis",
                                 "-cp",
                                 PROGRAMS.toString())
                         : List.of("-cp", PROGRAMS + File.pathSeparator + LIBRARIES));
