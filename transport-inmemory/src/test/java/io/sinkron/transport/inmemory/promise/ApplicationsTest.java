@@ -1,6 +1,7 @@
 package io.sinkron.transport.inmemory.promise;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Effort;
 import io.sinkron.transport.inmemory.sim.Simulation;
@@ -37,6 +38,28 @@ class ApplicationsTest {
     @Tag("slow")
     void seedsWithRareSituationsKeepAllPromises() {
         LongStream.of(4_100_508, 4_101_399, 4_101_927, 4_701_145).forEach(ApplicationsTest::run);
+    }
+
+    /** A member closes when the time of the faults ends, while a client's send is on a slow link to it. */
+    @Test
+    @Tag("slow")
+    void aRunWithoutCrashesLetsItsLastCloseEnd() {
+        Set<Habit> habits = EnumSet.of(
+                Habit.SCHEDULES,
+                Habit.POSTPONING,
+                Habit.RATES,
+                Habit.LATEST_CHANGES,
+                Habit.GIVING_UP,
+                Habit.THROWING,
+                Habit.HANGING,
+                Habit.ADMINISTRATORS,
+                Habit.CLOSING_PARTS,
+                Habit.CLOSING_NODES,
+                Habit.CLIENTS,
+                Habit.SLOW_LINKS);
+        SimulationReport report =
+                Applications.simulation(8_300_227, habits).build().run();
+        assertTrue(report.marks().containsKey(Promise.STOP_DISTURBS_NO_CALL.id()));
     }
 
     @Test

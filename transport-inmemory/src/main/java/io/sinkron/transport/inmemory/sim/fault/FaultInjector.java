@@ -129,10 +129,11 @@ public final class FaultInjector {
         }
     }
 
-    private static void calm(SimulatedHost host) {
+    private void calm(SimulatedHost host) {
         host.quality(NodeQuality.PERFECT);
         host.resume();
-        if (host.isStopping()) {
+        // A run in which no node fails relies on each hand-over having its time.
+        if (host.isStopping() && faults.meanNanos().keySet().stream().anyMatch(FaultKind::takesANode)) {
             host.crash(false);
         }
     }
