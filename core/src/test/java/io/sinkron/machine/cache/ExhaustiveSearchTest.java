@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * has the last visible write, no visible write is lost (even with one crash), and a quiet state can always be reached.
  */
 class ExhaustiveSearchTest {
-    private static final int LIMIT = 8_000_000;
+    private static final int LIMIT = 12_000_000;
     private static final Stage BOTH = new Stage(0b11, 0);
     private static final Stage BOTH_WITH_ANOTHER_HOME = new Stage(0b11, 1);
     private static final Stage WITHOUT_THE_FIRST = new Stage(0b10, 1);
