@@ -11,7 +11,7 @@ public final class SessionLocks extends ThreadLocks implements LockSession {
     private final KeptSession session;
 
     SessionLocks(Calls calls, KeptSession session) {
-        super(calls, session::acquire, session.candidates());
+        super(calls, session.grants()::acquire, session.candidates());
         this.session = session;
     }
 

@@ -100,14 +100,17 @@ public final class Sessions {
                 }
                 return;
             }
-            opened.acquire(
-                    operation, isOpen && isFirst && trouble.isEmpty() ? wanted : wanted.rest(operation), refused -> {
-                        if (isFirst && refused instanceof SessionExpiredException) {
-                            acquire(operation, wanted, false, trouble);
-                        } else {
-                            operation.fail(refused);
-                        }
-                    });
+            opened.grants()
+                    .acquire(
+                            operation,
+                            isOpen && isFirst && trouble.isEmpty() ? wanted : wanted.rest(operation),
+                            refused -> {
+                                if (isFirst && refused instanceof SessionExpiredException) {
+                                    acquire(operation, wanted, false, trouble);
+                                } else {
+                                    operation.fail(refused);
+                                }
+                            });
         });
     }
 
@@ -129,7 +132,7 @@ public final class Sessions {
         boolean isUsable = present != null
                 && (!present.isDone()
                         || (!present.isCompletedExceptionally()
-                                && present.join().checkValid()));
+                                && present.join().lease().checkValid()));
         return present != null && isUsable ? present : replace(present);
     }
 
@@ -158,7 +161,7 @@ public final class Sessions {
                         session.release();
                         throw closed();
                     }
-                    session.start();
+                    session.lease().start();
                     return session;
                 });
     }
@@ -170,12 +173,14 @@ public final class Sessions {
     /** Passes a loss that the node has found in the log on to its session, if this node keeps that. */
     private void lost(Loss loss) {
         if (loss instanceof Loss.OfGrant of) {
-            Optional.ofNullable(kept.get(of.session())).ifPresent(session -> session.revoked(of.grant()));
+            Optional.ofNullable(kept.get(of.session()))
+                    .ifPresent(session -> session.grants().revoked(of.grant()));
         } else if (loss instanceof Loss.OfSession of) {
-            Optional.ofNullable(kept.get(of.session())).ifPresent(KeptSession::endedAtCluster);
+            Optional.ofNullable(kept.get(of.session()))
+                    .ifPresent(session -> session.lease().endedAtCluster());
         } else if (loss instanceof Loss.AllExcept rest) {
             kept.forEach((id, session) -> Optional.ofNullable(rest.sessions().get(id))
-                    .ifPresentOrElse(session::revokedExcept, session::endedAtCluster));
+                    .ifPresentOrElse(session.grants()::revokedExcept, session.lease()::endedAtCluster));
         } else {
             throw new InvariantViolation("no rule for " + loss);
         }

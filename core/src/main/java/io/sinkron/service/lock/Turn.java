@@ -35,11 +35,12 @@ public final class Turn {
      */
     public Turn(Calls calls, KeptSession session, String lock, Duration length, Duration maxWait) {
         this.calls = calls;
-        this.acquire = session.acquire(Wanted.patient(LockRequest.exclusive(lock)
-                .owner(Claims.newOwner(calls))
-                .label("a turn")
-                .holdAtLeast(length)
-                .maxWait(maxWait)));
+        this.acquire = session.grants()
+                .acquire(Wanted.patient(LockRequest.exclusive(lock)
+                        .owner(Claims.newOwner(calls))
+                        .label("a turn")
+                        .holdAtLeast(length)
+                        .maxWait(maxWait)));
     }
 
     /** Returns whether the turn was granted within its wait. Completes on the library's threads. */

@@ -1,0 +1,235 @@
+package io.sinkron.service.lock;
+
+import io.sinkron.common.Command.CommandId;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockOwner;
+import io.sinkron.lock.LockRequest;
+import io.sinkron.machine.lock.LockAnswer.Granted;
+import io.sinkron.machine.lock.LockAnswer.GrantedAll;
+import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.runtime.Platform;
+import io.sinkron.runtime.Port;
+import io.sinkron.service.Blocking;
+import io.sinkron.service.Calls;
+import io.sinkron.service.Operation;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The handle of one grant, which has one lock or several. Its release names the command that was granted, and ends
+ * exactly that level of the hold or that upgrade. So the order in which answers arrive doesn't matter. A release is
+ * repeated until it is answered or the session has ended. Thread-safe.
+ */
+@NullMarked
+final class GrantHandle implements Grant {
+    /** How long a blocking close waits for the cluster before it leaves the rest to the background. */
+    static final Duration CLOSE_PATIENCE = Duration.ofSeconds(2);
+
+    /** Users configure this logger by the name of the session's class. */
+    static final Logger LOG = LoggerFactory.getLogger("io.sinkron.service.lock.KeptSession");
+
+    /** The other grants and the acquires of a handle's session. */
+    interface Session {
+        /** Takes locks in the session. */
+        Operation<Grant> acquire(Wanted wanted);
+
+        /** Notes that a handle has lost its lock while the session goes on. */
+        void takenAway();
+
+        /** Notes that the release of a grant has begun. */
+        void released(CommandId grant);
+    }
+
+    private final Calls calls;
+    private final Platform platform;
+    private final Claims claims;
+    private final SessionLease lease;
+    private final Session session;
+    private final Wanted wanted;
+    private final List<Granted> granted;
+    private final CommandId grant;
+    private final LossNotice loss;
+    private final AtomicBoolean isReleasing = new AtomicBoolean();
+    private final CompletableFuture<Void> released = new CompletableFuture<>();
+    private final long grantedNanos;
+    private volatile Runnable cancelMost = () -> {};
+    private volatile boolean isClosed;
+    private volatile boolean isLost;
+
+    GrantHandle(Calls calls, Claims claims, SessionLease lease, Session session, Wanted wanted, Port.Grant answer) {
+        this.calls = calls;
+        this.platform = calls.platform();
+        this.claims = claims;
+        this.lease = lease;
+        this.session = session;
+        this.wanted = wanted;
+        this.granted = answer.answer() instanceof GrantedAll all ? all.locks() : List.of((Granted) answer.answer());
+        this.grant = answer.id();
+        this.loss = new LossNotice(calls.callbacks());
+        this.grantedNanos = platform.nanos();
+        claims.granted(wanted);
+        Duration most = wanted.first().holdAtMost();
+        if (!most.isZero()) {
+            cancelMost =
+                    platform.after(most.toNanos(), () -> takeAway("its holder has had it for the time of holdAtMost"));
+        }
+    }
+
+    /** Returns how many locks were granted. */
+    int locks() {
+        return granted.size();
+    }
+
+    /** Tells the holder that the lock is lost, unless it has closed it. Done when its actions have returned. */
+    CompletableFuture<Void> lose() {
+        synchronized (this) {
+            if (isClosed && !isLost) {
+                return CompletableFuture.completedFuture(null);
+            }
+            if (!isLost) {
+                claims.addLost(wanted);
+                isLost = true;
+            }
+        }
+        return loss.tell();
+    }
+
+    /** Tells the holder at once. It has the session's margin to stop before the grant, or its rest, is released. */
+    void takeAway(String why) {
+        if (!isClosed && !isLost) {
+            LOG.warn("Node {} has lost the {}: {}", calls.port().status().self(), this, why);
+            var unused = lose();
+            session.takenAway();
+            platform.after(lease.marginNanos(), () -> {
+                var unusedReleased = release();
+            });
+        }
+    }
+
+    @Override
+    public String name() {
+        return granted.stream().map(Granted::lock).collect(Collectors.joining(", "));
+    }
+
+    @Override
+    public LockOwner owner() {
+        return granted.get(0).owner();
+    }
+
+    @Override
+    public long fencingToken() {
+        return granted.stream().mapToLong(Granted::token).max().orElseThrow();
+    }
+
+    @Override
+    public boolean isValid() {
+        return !isClosed && !isLost && lease.isValid();
+    }
+
+    @Override
+    public void onLost(Runnable action) {
+        if (!isClosed) {
+            loss.onLost(action);
+        }
+    }
+
+    @Override
+    public CompletableFuture<Void> whenLost() {
+        return loss.whenLost();
+    }
+
+    @Override
+    public LockHandle upgrade(Duration maxWait) {
+        return Blocking.join(() -> upgradeAsync(maxWait));
+    }
+
+    @Override
+    public CompletableFuture<LockHandle> upgradeAsync(Duration maxWait) {
+        String owner = granted.get(0).owner().name();
+        List<LockRequest> exclusive = granted.stream()
+                .map(each -> LockRequest.exclusive(each.lock()).owner(owner).maxWait(maxWait))
+                .toList();
+        return Calls.checked(() -> {
+            Wanted upgrade = exclusive.size() == 1 ? Wanted.one(exclusive.get(0)) : Wanted.all("locks", exclusive);
+            return session.acquire(upgrade.labelled(calls)).future(handle -> handle);
+        });
+    }
+
+    @Override
+    public void close() {
+        platform.awaitUninterruptibly(closed(), CLOSE_PATIENCE.toNanos());
+    }
+
+    @Override
+    public String toString() {
+        return "lock '" + name() + "' with token " + fencingToken() + (isValid() ? "" : ", over");
+    }
+
+    @Override
+    public CompletableFuture<Void> closeAsync() {
+        return calls.outside(closed(), CLOSE_PATIENCE);
+    }
+
+    /** The holder gives the lock back. */
+    private CompletableFuture<Void> closed() {
+        // A holder that has seen the handle invalid must get its onLost actions, even if the timer is late.
+        lease.checkValid();
+        markClosed();
+        return release();
+    }
+
+    private synchronized void markClosed() {
+        if (isLost && !isClosed) {
+            claims.removeLost(wanted);
+        }
+        isClosed = true;
+    }
+
+    @Override
+    public void revoke() {
+        markClosed();
+        // The handle may have reached the application by a way that no future of the library sees.
+        var unusedTold = loss.tell();
+        var unusedReleased = release(new LockCommand.CancelWait(grant, false, true));
+    }
+
+    /** Ends the grant at the cluster; done when the cluster has answered, or the session is over. */
+    CompletableFuture<Void> release() {
+        return release(new LockCommand.CloseGrant(grant));
+    }
+
+    private CompletableFuture<Void> release(LockCommand command) {
+        if (isReleasing.compareAndSet(false, true)) {
+            cancelMost.run();
+            session.released(grant);
+            calls.port().lockWasHeld(platform.nanos() - grantedNanos);
+            CompletableFuture<Void> answered = new CompletableFuture<>();
+            var unused = answered.thenRun(() -> {
+                claims.remove(wanted);
+                released.complete(null);
+            });
+            if (lease.isOver()) {
+                answered.complete(null);
+            } else {
+                untilAnswered(command, answered);
+            }
+        }
+        return released;
+    }
+
+    private void untilAnswered(LockCommand command, CompletableFuture<Void> answered) {
+        var unused = lease.replicate(command).whenComplete((done, error) -> {
+            if (error == null || lease.isOver()) {
+                answered.complete(null);
+            } else {
+                platform.after(SessionLease.RETRY_NANOS, () -> untilAnswered(command, answered));
+            }
+        });
+    }
+}

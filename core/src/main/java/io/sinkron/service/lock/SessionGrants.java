@@ -1,0 +1,213 @@
+package io.sinkron.service.lock;
+
+import io.sinkron.Answer;
+import io.sinkron.Refusal;
+import io.sinkron.SinkronException;
+import io.sinkron.common.Command.CommandId;
+import io.sinkron.common.FeatureLevel;
+import io.sinkron.machine.lock.LockAnswer;
+import io.sinkron.runtime.Port;
+import io.sinkron.service.Calls;
+import io.sinkron.service.Operation;
+import io.sinkron.service.Refusals;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Takes locks in one session, and keeps their handles until they are released. A handle is made on the node's thread,
+ * in the order of the log. So a loss that the node reports later finds it. Thread-safe.
+ */
+@NullMarked
+final class SessionGrants implements GrantHandle.Session {
+    private final Calls calls;
+    private final Claims claims;
+    private final SessionLease lease;
+    private final Map<CommandId, GrantHandle> held = new ConcurrentHashMap<>();
+
+    /** The acquires under way, by their numbers. */
+    private final Map<Long, Acquire> acquires = new ConcurrentHashMap<>();
+
+    SessionGrants(Calls calls, Claims claims, SessionLease lease) {
+        this.calls = calls;
+        this.claims = claims;
+        this.lease = lease;
+    }
+
+    /** Logs that the locks are lost with their session, if there are any. */
+    void logLoss(SinkronException why) {
+        held.values().stream()
+                .findFirst()
+                .ifPresent(handle -> GrantHandle.LOG.warn(
+                        "Node {} has lost {} lock(s), such as {}: {}",
+                        calls.port().status().self(),
+                        held.size(),
+                        handle,
+                        why.getMessage()));
+    }
+
+    /** Ends all grants and acquires, because the session is over. Each future is done when a holder has been told. */
+    List<CompletableFuture<Void>> end() {
+        List<CompletableFuture<Void>> told = new ArrayList<>();
+        for (GrantHandle handle : held.values()) {
+            told.add(handle.lose());
+            var unused = handle.release();
+        }
+        // planted: own-38.1
+        acquires.values().forEach(Acquire::endIfPointless);
+        return told;
+    }
+
+    /** Marks the handles as lost that a concurrent {@link #end} has not reached yet. */
+    void loseRest() {
+        // Each close of a lost handle comes here, and a walk over an emptied map would still visit all its slots.
+        if (!held.isEmpty()) {
+            for (GrantHandle handle : held.values()) {
+                var unused = handle.lose();
+            }
+        }
+    }
+
+    @Override
+    public void takenAway() {
+        acquires.values().forEach(Acquire::endIfPointless);
+    }
+
+    @Override
+    public void released(CommandId grant) {
+        held.remove(grant);
+    }
+
+    /** The cluster has ended a grant, or one of its locks. */
+    void revoked(CommandId grant) {
+        GrantHandle handle = held.get(grant);
+        if (handle != null) {
+            handle.takeAway("it was released by force, or by another user of its session");
+        }
+    }
+
+    /** The cluster has only these grants left, each with so many locks. */
+    void revokedExcept(Map<CommandId, Integer> grants) {
+        held.forEach((grant, handle) -> {
+            if (grants.getOrDefault(grant, 0) < handle.locks()) {
+                revoked(grant);
+            }
+        });
+    }
+
+    @Override
+    public Operation<Grant> acquire(Wanted wanted) {
+        Operation<Grant> operation = wanted.begin(calls);
+        acquire(operation, wanted, operation::fail);
+        return operation;
+    }
+
+    /**
+     * Takes locks as the next step of an operation, which ends with their handle.
+     *
+     * @param onRefusal ends the operation instead, or goes on with it
+     */
+    void acquire(Operation<Grant> operation, Wanted wanted, Consumer<RuntimeException> onRefusal) {
+        // The answer that opened this session has brought the cluster's level.
+        int level = calls.port().status().level();
+        int needed = wanted.isUntilDone() ? FeatureLevel.V3 : FeatureLevel.V2;
+        if (wanted.tick().isPresent() && level < needed) {
+            String call = wanted.isUntilDone() ? "runUntilDone" : "runOnce";
+            onRefusal.accept(Refusals.exception(FeatureLevel.tooLow(call, needed, level)));
+            return;
+        }
+        objection(wanted)
+                .ifPresentOrElse(
+                        onRefusal, () -> new Acquire(operation, claims.request(wanted, calls), onRefusal).send());
+    }
+
+    /** Returns why a request must not be granted: the session is over, or its owner has lost the lock. */
+    private Optional<SinkronException> objection(Wanted wanted) {
+        return lease.isOver()
+                ? Optional.of(lease.expired())
+                : claims.objection(wanted).map(SinkronException.class::cast);
+    }
+
+    /** An acquire under way. It ends once: by its answer, or by an {@linkplain #objection objection}. */
+    private final class Acquire {
+        private final Operation<Grant> operation;
+        private final Wanted wanted;
+        private final Consumer<RuntimeException> onRefusal;
+        private final long number = calls.nextNumber();
+
+        /** The id of its call; 0 until that is made. */
+        private volatile long call;
+
+        Acquire(Operation<Grant> operation, Wanted wanted, Consumer<RuntimeException> onRefusal) {
+            this.operation = operation;
+            this.wanted = wanted;
+            this.onRefusal = onRefusal;
+        }
+
+        void send() {
+            acquires.put(number, this);
+            call = operation.send(wanted.request(lease.id(), Optional.empty()), this::answered);
+            endIfPointless();
+        }
+
+        private void answered(Answer answer) {
+            GrantHandle handle;
+            try {
+                handle = handle(wanted, answer);
+            } catch (RuntimeException refused) {
+                if (ends()) {
+                    onRefusal.accept(refused);
+                }
+                return;
+            }
+            if (ends()) {
+                operation.complete(handle);
+            } else {
+                handle.revoke();
+            }
+        }
+
+        void endIfPointless() {
+            objection(wanted).filter(why -> call != 0 && ends()).ifPresent(why -> {
+                calls.port().cancel(call);
+                onRefusal.accept(why);
+            });
+        }
+
+        private boolean ends() {
+            boolean isFirst = acquires.remove(number) != null;
+            if (isFirst) {
+                claims.remove(wanted);
+            }
+            return isFirst;
+        }
+    }
+
+    /** Returns the handle of a granted acquire, or throws the refusal. Runs on the node's thread. */
+    private GrantHandle handle(Wanted wanted, Answer answer) {
+        if (!(answer instanceof Port.Grant grant)) {
+            if (answer instanceof LockAnswer.SessionExpired) {
+                lease.endedAtCluster();
+            }
+            throw Refusals.exception((Refusal) Refusals.afterWait(answer, wanted.askedWait()));
+        }
+        GrantHandle handle = new GrantHandle(calls, claims, lease, this, wanted, grant);
+        held.put(grant.id(), handle);
+        // planted: own-38.2
+        if (!lease.checkValid()) {
+            // The session ended while the grant was on its way, so others may have the lock by now.
+            handle.revoke();
+            throw lease.expired();
+        }
+        claims.objection(wanted).ifPresent(lost -> {
+            handle.revoke();
+            throw lost;
+        });
+        return handle;
+    }
+}

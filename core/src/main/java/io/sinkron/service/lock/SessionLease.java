@@ -1,0 +1,168 @@
+package io.sinkron.service.lock;
+
+import io.sinkron.CallOptions;
+import io.sinkron.lock.SessionExpiredException;
+import io.sinkron.machine.lock.LockAnswer;
+import io.sinkron.machine.lock.LockAnswer.Done;
+import io.sinkron.machine.lock.LockAnswer.SessionOpened;
+import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.node.Call;
+import io.sinkron.runtime.Platform;
+import io.sinkron.service.Calls;
+import io.sinkron.service.Refusals;
+import io.sinkron.service.Request;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Keeps a session alive, and knows how long it is valid. A keepalive is sent every third of the time to live, on the
+ * library's threads. The session is valid until its time to live has passed since the last successful keepalive was
+ * <em>sent</em>, less a margin. So this side knows of a loss before the cluster may give the locks to others.
+ * Thread-safe.
+ */
+@NullMarked
+final class SessionLease {
+    /** The pause before a command of a session is repeated. */
+    static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private final Calls calls;
+    private final Platform platform;
+    private final String id;
+    private final long ttlNanos;
+    private final BooleanSupplier isOver;
+    private final Consumer<SessionExpiredException> onEndAtCluster;
+    private final Runnable onInvalid;
+
+    private volatile long validUntilNanos;
+    private volatile Runnable cancelKeepAlive = () -> {};
+    private volatile Runnable cancelWatch = () -> {};
+
+    /**
+     * Creates the lease of a session that the cluster has just opened.
+     *
+     * @param askedNanos when the cluster was asked to open the session
+     * @param isOver whether the session has ended in this process
+     * @param onEndAtCluster ends the session, because the cluster has
+     * @param onInvalid ends the session unless it is over; runs each time a check finds it invalid
+     */
+    SessionLease(
+            Calls calls,
+            SessionOpened opened,
+            long askedNanos,
+            BooleanSupplier isOver,
+            Consumer<SessionExpiredException> onEndAtCluster,
+            Runnable onInvalid) {
+        this.calls = calls;
+        this.platform = calls.platform();
+        this.id = opened.session();
+        this.ttlNanos = TimeUnit.MILLISECONDS.toNanos(opened.ttlMillis());
+        this.isOver = isOver;
+        this.onEndAtCluster = onEndAtCluster;
+        this.onInvalid = onInvalid;
+        this.validUntilNanos = askedNanos + ttlNanos - marginNanos();
+    }
+
+    String id() {
+        return id;
+    }
+
+    long ttlNanos() {
+        return ttlNanos;
+    }
+
+    /** Returns the part of the time to live that is left for clock drift, and for the holders to stop. */
+    long marginNanos() {
+        return ttlNanos / 10;
+    }
+
+    boolean isOver() {
+        return isOver.getAsBoolean();
+    }
+
+    boolean isValid() {
+        return !isOver() && validUntilNanos - platform.nanos() > 0;
+    }
+
+    /** As {@link #isValid}, but if this returns false, all handles are lost already. The timer may be later. */
+    boolean checkValid() {
+        if (isValid()) {
+            return true;
+        }
+        onInvalid.run();
+        return false;
+    }
+
+    /** Returns the failure of a call in this session after its end. */
+    SessionExpiredException expired() {
+        return new SessionExpiredException(new LockAnswer.SessionExpired(id));
+    }
+
+    /** Ends the session, because the cluster has. */
+    void endedAtCluster() {
+        onEndAtCluster.accept(expired());
+    }
+
+    /** Sends a command that ends a grant or the session, once. */
+    CompletableFuture<Done> replicate(LockCommand command) {
+        return calls.inside(
+                Request.replicate(command), CallOptions.DEFAULT, answer -> Refusals.expect(answer, Done.class));
+    }
+
+    void start() {
+        keepAliveIn(ttlNanos / 3);
+        watch();
+    }
+
+    void stop() {
+        cancelKeepAlive.run();
+        cancelWatch.run();
+    }
+
+    private void keepAliveIn(long nanos) {
+        if (!isOver()) {
+            cancelKeepAlive = platform.after(nanos, this::keepAlive);
+        }
+    }
+
+    private void keepAlive() {
+        if (isOver()) {
+            return;
+        }
+        long sent = platform.nanos();
+        CallOptions options = CallOptions.DEFAULT.within(Duration.ofNanos(Math.max(RETRY_NANOS, ttlNanos / 3)));
+        var unused = calls.inside(
+                        (call, deadline) -> new Call.KeepAlive(call, deadline, id),
+                        options,
+                        answer -> Refusals.expect(answer, SessionOpened.class))
+                .whenComplete((answer, error) -> {
+                    if (error == null) {
+                        // planted: session-02
+                        extendedFrom(sent);
+                        keepAliveIn(ttlNanos / 3);
+                    } else if (error instanceof SessionExpiredException expired) {
+                        onEndAtCluster.accept(expired);
+                    } else {
+                        keepAliveIn(Math.max(RETRY_NANOS / 4, ttlNanos / 20));
+                    }
+                });
+    }
+
+    /** A loss that could have been seen is final: the holders may have acted on it. */
+    private synchronized void extendedFrom(long sentNanos) {
+        if (isValid()) {
+            validUntilNanos = sentNanos + ttlNanos - marginNanos();
+        }
+    }
+
+    /** Reports the session as lost when its time is over, with or without an answer of the cluster. */
+    private void watch() {
+        if (checkValid()) {
+            // The timer stands still while the machine is suspended; the clock doesn't.
+            cancelWatch = platform.after(Math.min(validUntilNanos - platform.nanos(), marginNanos()), this::watch);
+        }
+    }
+}
