@@ -1,0 +1,81 @@
+package io.sinkron.node.core;
+
+import io.sinkron.cluster.NodeEvent;
+import io.sinkron.common.InvariantViolation;
+import io.sinkron.machine.raft.Raft;
+import io.sinkron.node.Call;
+import io.sinkron.node.NodeEffect;
+import io.sinkron.node.Outputs;
+import io.sinkron.node.log.Applier;
+import io.sinkron.node.log.SnapshotCalls;
+import io.sinkron.node.log.SnapshotTaker;
+import io.sinkron.node.state.SnapshotResult;
+import io.sinkron.node.state.SnapshotTask;
+import io.sinkron.spi.SnapshotStep;
+import io.sinkron.spi.StoredSnapshot;
+import org.jspecify.annotations.NullMarked;
+
+/** Hands the steps of writing and restoring snapshots to the driver, and takes their results. Pure. */
+@NullMarked
+final class SnapshotWork {
+    private final Raft raft;
+    private final Applier applier;
+    private final SnapshotTaker snapshots;
+    private final Outputs outputs;
+    private final SnapshotCalls calls;
+
+    SnapshotWork(Raft raft, Applier applier, SnapshotTaker snapshots, Outputs outputs) {
+        this.raft = raft;
+        this.applier = applier;
+        this.snapshots = snapshots;
+        this.outputs = outputs;
+        this.calls = new SnapshotCalls(outputs);
+    }
+
+    /** Takes a call that waits for a snapshot of the present state. */
+    void call(Call.TakeSnapshot call) {
+        calls.call(call, applier.state().appliedIndex());
+    }
+
+    /** Adds the steps that are due to the effects of this turn. */
+    void endTurn(long now) {
+        snapshots.want(calls.answer(raft.snapshot(), now));
+        for (SnapshotStep step : snapshots.steps(applier.state(), raft::configAt, now)) {
+            outputs.add(new NodeEffect.Offload(new SnapshotTask.Step(step)));
+        }
+        applier.restore().ifPresent(task -> outputs.add(new NodeEffect.Offload(task)));
+    }
+
+    /** Takes the result of a step. Returns whether a restored state has replaced the node's. */
+    boolean done(SnapshotResult result, long now) {
+        if (result instanceof SnapshotResult.Restored restored) {
+            return applier.restored(restored);
+        } else if (result instanceof SnapshotResult.Unreadable unreadable) {
+            applier.unreadable(unreadable.index(), unreadable.reason());
+        } else if (result instanceof SnapshotResult.Written written) {
+            if (written.outcome().file() > 0) {
+                raft.snapshotWritten(written.outcome(), now);
+            } else {
+                taken(written.outcome(), now);
+            }
+        } else {
+            throw new InvariantViolation("no rule for " + result.getClass().getName());
+        }
+        return false;
+    }
+
+    private void taken(SnapshotStep.Outcome outcome, long now) {
+        boolean isWanted = snapshots.performed(outcome, now);
+        if (outcome instanceof SnapshotStep.Outcome.Finished finished) {
+            StoredSnapshot snapshot = finished.snapshot();
+            raft.compact(snapshot.index(), snapshot.state(), now);
+            if (isWanted) {
+                outputs.publish(new NodeEvent.SnapshotTaken(
+                        snapshot.index(), snapshot.state().size()));
+            }
+        } else if (outcome instanceof SnapshotStep.Outcome.Failed failed && isWanted) {
+            outputs.publish(new NodeEvent.SnapshotFailed(snapshots.logBytes(), failed.reason()));
+            calls.failed(failed.reason());
+        }
+    }
+}
