@@ -36,6 +36,18 @@
       <groupId>io.sinkron</groupId>
       <artifactId>sinkron-redis-store</artifactId>
     </dependency>
+    <!-- For its HTTP connection alone. -->
+    <dependency>
+      <groupId>io.sinkron</groupId>
+      <artifactId>sinkron-examples</artifactId>
+      <version>${project.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <dependency>
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
@@ -89,6 +101,14 @@
             </goals>
             <configuration>
               <outputFile>${project.build.directory}/benchmarks.jar</outputFile>
+              <filters combine.children="append">
+                <filter>
+                  <artifact>io.sinkron:sinkron-examples</artifact>
+                  <includes>
+                    <include>io/sinkron/examples/cli/HttpConnection*</include>
+                  </includes>
+                </filter>
+              </filters>
               <transformers>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheLicenseResourceTransformer"/>
@@ -125,6 +145,7 @@
         <!-- Their classes name annotations that they don't bring. -->
         <javac.lint>all,-processing,-classfile</javac.lint>
         <boot.version>3.5.16</boot.version>
+        <grpc.version>1.85.1</grpc.version>
         <spring.version>6.2.19</spring.version>
       </properties>
       <dependencyManagement>
@@ -133,6 +154,11 @@
             <groupId>com.google.errorprone</groupId>
             <artifactId>error_prone_annotations</artifactId>
             <version>2.50.0</version>
+          </dependency>
+          <dependency>
+            <groupId>com.google.guava</groupId>
+            <artifactId>guava</artifactId>
+            <version>33.6.0-android</version>
           </dependency>
           <dependency>
             <groupId>io.projectreactor</groupId>
@@ -171,6 +197,17 @@
           <groupId>com.alipay.sofa</groupId>
           <artifactId>jraft-core</artifactId>
           <version>${jraft.version}</version>
+        </dependency>
+        <!-- For etcd. SOFAJRaft brings Protocol Buffers. -->
+        <dependency>
+          <groupId>io.grpc</groupId>
+          <artifactId>grpc-netty-shaded</artifactId>
+          <version>${grpc.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.grpc</groupId>
+          <artifactId>grpc-stub</artifactId>
+          <version>${grpc.version}</version>
         </dependency>
         <dependency>
           <groupId>org.redisson</groupId>

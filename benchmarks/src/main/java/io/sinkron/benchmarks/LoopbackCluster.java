@@ -86,17 +86,26 @@ public final class LoopbackCluster implements AutoCloseable {
         return ports.stream().map(port -> "127.0.0.1:" + port).toList();
     }
 
+    /** Starts clients, each with a transport of its own, and waits until they serve. The caller closes them. */
+    public List<Sinkron> clients(int count) throws IOException {
+        List<Sinkron> clients = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            clients.add(Sinkron.client()
+                    .servers(addresses())
+                    .transport(NettyTransport.create())
+                    .start());
+        }
+        clients.forEach(client -> client.whenReady().toCompletableFuture().join());
+        return clients;
+    }
+
     /**
      * Starts a client whose member is a follower, and waits until it serves. A client chooses its member at random, so
      * this may take several attempts. The caller closes it.
      */
     public Sinkron clientOfAFollower() throws IOException {
         while (true) {
-            Sinkron client = Sinkron.client()
-                    .servers(addresses())
-                    .transport(NettyTransport.create())
-                    .start();
-            client.whenReady().toCompletableFuture().join();
+            Sinkron client = clients(1).get(0);
             Set<NodeId> member = client.cluster().status().heard();
             if (!member.isEmpty() && !member.contains(leader().cluster().self())) {
                 return client;

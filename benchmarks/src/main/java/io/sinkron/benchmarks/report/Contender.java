@@ -52,6 +52,15 @@ public interface Contender extends AutoCloseable {
      */
     CompletionStage<?> operate(long number) throws Exception;
 
+    /**
+     * Does the work once, for one of several callers. Work whose callers stay at their node overrides this.
+     *
+     * @param caller the same for all operations of one caller; a lone caller gets {@code number}, and so visits all nodes
+     */
+    default CompletionStage<?> operate(long caller, long number) throws Exception {
+        return operate(number);
+    }
+
     /** Whether {@link #operate} blocks its thread, so that each operation in flight needs one. */
     default boolean isBlocking() {
         return false;

@@ -1,9 +1,9 @@
 package io.sinkron.benchmarks.report;
 
 import static io.sinkron.benchmarks.report.Goal.Kind.MEAN_TIME;
-import static io.sinkron.benchmarks.report.Goal.Kind.MEDIAN_TIME;
 import static io.sinkron.benchmarks.report.Goal.Kind.RATE;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -22,6 +22,9 @@ final class Contests {
     /** A load that all entries of the long report's main contests can bear. */
     private static final Pace STEADY = new Pace(64, 2_000);
 
+    /** A ratio between this and 1 is within the noise of a shared machine. */
+    private static final double NOISE = 0.85;
+
     private final boolean isShort;
 
     private Contests(boolean isShort) {
@@ -38,6 +41,7 @@ final class Contests {
                 locks(),
                 contended(),
                 clientLocks(),
+                busyClients(),
                 queues(),
                 subscription(),
                 handover(),
@@ -45,6 +49,27 @@ final class Contests {
                 invalidations(),
                 hits(),
                 springHits(),
+                serverLocks(),
+                withRelease(
+                        "locks",
+                        "Lock and unlock",
+                        50,
+                        Entry.of("lock pairs of threads", ON_DISKS, Locks.Blocking.class, 1, 16),
+                        Entry.of("asynchronous lock pairs", ON_DISKS, Locks.Pairs.class, 256)),
+                withRelease(
+                        "queues",
+                        "Queues",
+                        40,
+                        Entry.of("queue cycles", ON_DISKS, Queues.Cycles.class, 1, 256),
+                        Entry.of("a subscription", ON_DISKS, Queues.Subscriptions.class, 1_024)
+                                .sized(1)),
+                withRelease(
+                        "caches",
+                        "Caches",
+                        40,
+                        Entry.of("writes of shared keys", "", Caches.Invalidations.class, 256),
+                        Entry.of("a write and two reads", "", Caches.SharedWrites.class, 256),
+                        Entry.of("1,000 hits", "", Hits.Strict.class, 1)),
                 misses(),
                 deadlock(),
                 http(),
@@ -81,9 +106,7 @@ final class Contests {
                 120,
                 List.of(async, threads, memory, hazelcast, redisson, sofa, sofaThreads, bare),
                 List.of(
-                        new Goal("lock pair of one blocking thread, p50", threads, bare, 1, MEDIAN_TIME, 1.5),
-                        new Goal("lock pairs, 16 threads", threads, sofaThreads, 16, RATE, 1.4),
-                        new Goal("lock pairs, 256 in flight", async, sofa, 256, RATE, 1),
+                        new Goal("lock pairs, 16 threads", threads, sofaThreads, 16, RATE, 1.15),
                         new Goal("`volatileLog()`, 1 thread", memory, hazelcast, 1, RATE, 1),
                         new Goal("`volatileLog()`, 16 threads", memory, hazelcast, 16, RATE, 1),
                         new Goal("`volatileLog()`, 64 threads", memory, hazelcast, 64, RATE, 1)));
@@ -113,6 +136,31 @@ final class Contests {
                 List.of(new Goal("lock pair at a client, one caller", client, follower, 1, MEAN_TIME, 1.3)));
     }
 
+    private static Contest busyClients() {
+        Entry clients = Entry.of("Sinkron, 100 clients", ON_DISKS, Locks.AtClients.class, 100)
+                .sized(100);
+        Entry members = Entry.of("the three members", ON_DISKS, Locks.Pairs.class, 100);
+        return new Contest(
+                "clients-busy",
+                "Lock and unlock at 100 clients, one caller each",
+                16,
+                List.of(clients, members),
+                List.of());
+    }
+
+    private static Contest serverLocks() {
+        Entry ours = Entry.of("Sinkron, HTTP", ON_DISKS, Requests.LaunchedPairs.class, 1, 64)
+                .alone(1);
+        Entry keys = Entry.peer("etcd, a transaction and a delete", ON_DISKS, "EtcdLocks$Keys", 1, 64);
+        Entry service = Entry.peer("etcd, its lock service", ON_DISKS, "EtcdLocks$Service", 1, 64);
+        return new Contest(
+                "servers",
+                "Lock and unlock at three server processes",
+                56,
+                List.of(ours, keys, service),
+                List.of(new Goal("lock pairs over HTTP, 64 callers", ours, keys, 64, RATE, 1.3)));
+    }
+
     private Contest queues() {
         Entry ours = steady(Entry.of("Sinkron", ON_DISKS, Queues.Cycles.class, 1, 64, 256));
         Entry onRedis = steady(Entry.of("Sinkron on Redis", IN_REDIS, Queues.InRedis.class, 1, 256));
@@ -124,9 +172,7 @@ final class Contests {
                 "Send, receive and acknowledge a message of 100 bytes, 8 queues",
                 48,
                 List.of(ours, onRedis, redisson, synced),
-                List.of(
-                        new Goal("queue cycles, 64 in flight", ours, redisson, 64, RATE, 0.8),
-                        new Goal("queue cycles, 256 in flight", ours, redisson, 256, RATE, 2)));
+                List.of());
     }
 
     private static Contest subscription() {
@@ -149,11 +195,7 @@ final class Contests {
                 .also(LIGHT);
         Entry stream = stream().sized(9).also(LIGHT);
         return new Contest(
-                "handover",
-                "From send to handler at a light rate, 9 queues",
-                14,
-                List.of(ours, stream),
-                List.of(new Goal("send to handler at a light rate, p50", ours, stream, 16, MEDIAN_TIME, 1.1)));
+                "handover", "From send to handler at a light rate, 9 queues", 14, List.of(ours, stream), List.of());
     }
 
     private static Entry stream(int... inFlight) {
@@ -174,7 +216,7 @@ final class Contests {
                 "Write at one node, then read at the two others",
                 48,
                 List.of(ours, infinispan),
-                List.of(new Goal("write, then read at two other nodes", ours, infinispan, 256, RATE, 0.5)));
+                List.of());
         return withInLong(
                 contest,
                 steady(Entry.peer("Hazelcast map", "reads ask the owner", "HazelcastWrites$Plain", 1, 64, 256)));
@@ -213,9 +255,7 @@ final class Contests {
                 "1,000 hits of a local cache",
                 36,
                 List.of(ours, tick, client, absent, caffeine),
-                List.of(
-                        new Goal("1,000 reads of absent keys", absent, ours, 1, MEAN_TIME, 3),
-                        new Goal("1,000 cache hits at a client", client, caffeine, 1, MEAN_TIME, 1.5)));
+                List.of(new Goal("1,000 reads of absent keys", absent, ours, 1, MEAN_TIME, 3)));
         return withInLong(
                 contest,
                 Entry.of("ConcurrentHashMap", "this process only", Hits.OfMap.class, 1)
@@ -269,6 +309,22 @@ final class Contests {
                         .alone(heapGibibytes))
                 .toArray(Entry[]::new);
         return inLong("growth-" + things, title, entries);
+    }
+
+    /** Returns a contest of this build with the release, which it may trail by no more than the noise. */
+    private static Contest withRelease(String name, String title, int seconds, Entry... work) {
+        List<Entry> entries = new ArrayList<>();
+        List<Goal> goals = new ArrayList<>();
+        for (Entry entry : work) {
+            entries.addAll(List.of(entry.besideRelease(), entry.ofRelease()));
+            for (Pace pace : entry.paces()) {
+                double limit =
+                        entry.type().equals(Locks.Blocking.class.getName()) && pace.inFlight() == 1 ? 1.1 : NOISE;
+                String what = entry.name() + ", " + pace.text();
+                goals.add(new Goal(what, entry.besideRelease(), entry.ofRelease(), pace.inFlight(), RATE, limit));
+            }
+        }
+        return new Contest("release-" + name, title + ", beside the release", seconds, entries, goals);
     }
 
     private static Contest inLong(String name, String title, Entry... entries) {

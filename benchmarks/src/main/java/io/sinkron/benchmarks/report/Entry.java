@@ -1,6 +1,8 @@
 package io.sinkron.benchmarks.report;
 
+import java.io.File;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -18,7 +20,14 @@ import java.util.stream.Stream;
  */
 record Entry(String name, String promise, String type, int size, Jvm jvm, List<Pace> paces) {
     /** Entries with equal JVMs share a process, and so its compiled code. */
-    record Jvm(String name, int heapGibibytes) {}
+    record Jvm(String name, int heapGibibytes) {
+        private static final String RELEASE = "the release";
+
+        /** Whether it runs the classes of the release that {@code --release} names. */
+        boolean isRelease() {
+            return name.equals(RELEASE);
+        }
+    }
 
     /** Returns an entry in Sinkron's JVM. */
     static Entry of(String name, String promise, Class<? extends Contender> type, int... inFlight) {
@@ -44,6 +53,16 @@ record Entry(String name, String promise, String type, int size, Jvm jvm, List<P
         return new Entry(name, promise, type, size, new Jvm(name, heapGibibytes), paces);
     }
 
+    /** Returns this entry in the JVM that has the same work as the release's, and no other. */
+    Entry besideRelease() {
+        return new Entry("Sinkron, " + name, promise, type, size, new Jvm("Sinkron beside the release", 2), paces);
+    }
+
+    /** Returns this entry with the classes of the release. */
+    Entry ofRelease() {
+        return new Entry(Jvm.RELEASE + ", " + name, promise, type, size, new Jvm(Jvm.RELEASE, 2), paces);
+    }
+
     Entry also(Pace pace) {
         List<Pace> more = Stream.concat(paces.stream(), Stream.of(pace)).toList();
         return new Entry(name, promise, type, size, jvm, more);
@@ -58,15 +77,34 @@ record Entry(String name, String promise, String type, int size, Jvm jvm, List<P
     }
 
     /** Returns why it can't run here; empty if it can. */
-    Optional<String> obstacle(RedisServers redis) {
-        try {
-            Class.forName(type, false, Entry.class.getClassLoader());
-        } catch (ClassNotFoundException e) {
+    Optional<String> obstacle(RedisServers redis, Optional<Path> release) {
+        if (!exists(type)) {
             return Optional.of("build with -Ppeers");
+        }
+        if (jvm.isRelease() && release.isEmpty()) {
+            return Optional.of("no --release=JAR");
+        }
+        if (type.contains("Etcd") && !isOnPath("etcd")) {
+            return Optional.of("no etcd on the path");
         }
         if (type.contains("Redis") && redis.uri().isEmpty()) {
             return Optional.of("no redis-server on the path");
         }
         return needsServers() && !Files.exists(Servers.JAR) ? Optional.of("no " + Servers.JAR) : Optional.empty();
+    }
+
+    /** Whether the jar has this class. */
+    static boolean exists(String type) {
+        try {
+            Class.forName(type, false, Entry.class.getClassLoader());
+            return true;
+        } catch (ClassNotFoundException e) {
+            return false;
+        }
+    }
+
+    private static boolean isOnPath(String program) {
+        return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
+                .anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
     }
 }

@@ -1,6 +1,7 @@
 package io.sinkron.benchmarks.report;
 
 import io.sinkron.benchmarks.report.Mark.Figure;
+import io.sinkron.examples.cli.HttpConnection;
 import io.sinkron.machine.raft.RaftOptions;
 import java.io.IOException;
 import java.util.Arrays;

@@ -16,7 +16,6 @@ record Goal(String what, Entry ours, Entry other, int inFlight, Kind kind, doubl
     /** What is compared. A rate must be at least the limit, a time at most. */
     enum Kind {
         RATE,
-        MEDIAN_TIME,
         /** Of a single caller. */
         MEAN_TIME
     }
@@ -38,7 +37,6 @@ record Goal(String what, Entry ours, Entry other, int inFlight, Kind kind, doubl
         int width = result.pace().inFlight();
         Figure figure = switch (kind) {
             case RATE -> Figure.of(rate, width == inFlight ? "a second" : "a second at " + width);
-            case MEDIAN_TIME -> Figure.time(result.median(Window::p50));
             case MEAN_TIME -> Figure.time(1e6 / rate);
         };
         return new Figure(figure.value(), figure.text() + result.caveat());

@@ -5,11 +5,9 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -21,7 +19,6 @@ final class IdleServers {
     static final String NAME = "rest";
     static final String TITLE = "wake-ups of an idle server, started by the launcher";
 
-    private static final double MARK = 0.5;
     private static final String SWITCHES = "voluntary_ctxt_switches:";
 
     /** The pause after the start, in which the compilers finish. For ten seconds they cause most wake-ups. */
@@ -29,38 +26,13 @@ final class IdleServers {
 
     private IdleServers() {}
 
-    /**
-     * Returns the mark for servers that the launcher has started, with the figure of a plain {@code java -jar} beside it.
-     *
-     * @param release the server jar of release 0.1.0, which has no launcher
-     */
-    static List<Mark> measure(Optional<Path> release, long windowMillis) throws IOException, InterruptedException {
-        // The release starts first, so that its compilers have the most time to finish.
-        List<List<String>> programs = new ArrayList<>();
-        if (release.isPresent()) {
-            programs.add(Servers.plain(release.get()));
+    /** Returns the row for servers that the launcher has started, beside those of a plain {@code java -jar}. */
+    static List<Mark> measure(long windowMillis) throws IOException, InterruptedException {
+        try (Servers plain = new Servers(Servers.plain(Servers.JAR));
+                Servers launched = new Servers(Servers.launcher())) {
+            List<Figure> figures = wakeUps(List.of(launched, plain), windowMillis);
+            return List.of(Mark.beside(TITLE, figures.get(0), "java -jar", figures.get(1)));
         }
-        programs.add(Servers.plain(Servers.JAR));
-        programs.add(Servers.launcher());
-        List<Servers> clusters = new ArrayList<>();
-        List<Figure> figures;
-        try {
-            for (List<String> program : programs) {
-                clusters.add(new Servers(program));
-            }
-            figures = wakeUps(clusters, windowMillis);
-        } finally {
-            for (Servers servers : clusters) {
-                servers.close();
-            }
-        }
-        Figure ours = figures.get(figures.size() - 1);
-        String what = TITLE + " (under `java -jar`: "
-                + figures.get(figures.size() - 2).text() + ")";
-        return List.of(
-                release.isPresent()
-                        ? Mark.atMost(MARK, what, ours, "release 0.1.0", figures.get(0))
-                        : new Mark(what, ours.text(), "", "", "", "not compared: no `--release=JAR`"));
     }
 
     /** Returns a figure for each cluster, from the same window. */

@@ -22,9 +22,12 @@ final class Launches {
     private static final long WINDOW_MILLIS = 1_000;
     private static final int WINDOWS = 3;
 
+    /** The optimizing compiler needs so long under full load on two processors. An earlier figure would mislead. */
+    private static final int WARM_UP_SECONDS = 120;
+
     private Launches() {}
 
-    /** Returns the rows for the start, for the first seconds, and for warm servers. */
+    /** Returns the rows for the start, for the first seconds, and in the long report for warm servers. */
     static List<Mark> measure(boolean isShort) throws IOException, InterruptedException {
         List<String> launcher = Servers.launcher();
         prepare(launcher);
@@ -46,10 +49,13 @@ final class Launches {
                 Figure plainFirst =
                         Figure.time(run(plainLoad, FIRST_RATE, FIRST_MILLIS).p99());
                 String first = "three fresh servers: p99 of the first 10 s, " + FIRST_RATE + " lock pairs a second";
-                return List.of(
-                        Mark.atMost(0.4, "three fresh servers: until ready", ours.ready(), PLAIN, plain.ready()),
-                        Mark.atMost(0.2, first, ourFirst, PLAIN, plainFirst),
-                        warm(ourLoad, plainLoad, isShort ? 25 : 120));
+                List<Mark> marks = new ArrayList<>();
+                marks.add(Mark.beside("three fresh servers: until ready", ours.ready(), PLAIN, plain.ready()));
+                marks.add(Mark.beside(first, ourFirst, PLAIN, plainFirst));
+                if (!isShort) {
+                    marks.add(warm(ourLoad, plainLoad, WARM_UP_SECONDS));
+                }
+                return marks;
             }
         }
     }

@@ -5,6 +5,7 @@ import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -16,6 +17,7 @@ import org.HdrHistogram.Recorder;
  * have begun: so a stall counts for all that it held up (coordinated omission). Not thread-safe.
  */
 final class Load {
+    private static final int ALONE = -1;
     private static final long LONGEST_NANOS = 60_000_000_000L;
     private static final double NANOS_PER_MICRO = 1_000;
     private static final double NANOS_PER_SECOND = 1e9;
@@ -82,23 +84,26 @@ final class Load {
     private void closed(int inFlight) throws InterruptedException {
         CountDownLatch ended = new CountDownLatch(inFlight);
         for (int i = 0; i < inFlight; i++) {
+            int caller = inFlight == 1 ? ALONE : i;
             if (contender.isBlocking() || inFlight == 1) {
-                new Thread(() -> blocking(ended), "load-" + i).start();
+                new Thread(() -> blocking(caller, ended), "load-" + i).start();
             } else {
-                chained(ended);
+                chained(caller, ended);
             }
         }
         ended.await();
     }
 
-    private void blocking(CountDownLatch ended) {
+    private CompletableFuture<?> operate(int caller) throws Exception {
+        long number = numbers.getAndIncrement();
+        return contender.operate(caller == ALONE ? number : caller, number).toCompletableFuture();
+    }
+
+    private void blocking(int caller, CountDownLatch ended) {
         while (System.nanoTime() - endNanos < 0 && numbers.get() < endNumber) {
             long begin = System.nanoTime();
             try {
-                contender
-                        .operate(numbers.getAndIncrement())
-                        .toCompletableFuture()
-                        .join();
+                operate(caller).join();
                 record(begin);
             } catch (Exception e) {
                 fail(e);
@@ -109,15 +114,15 @@ final class Load {
     }
 
     /** Operations that end at once go on in this loop, the others where they end. */
-    private void chained(CountDownLatch ended) {
+    private void chained(int caller, CountDownLatch ended) {
         while (System.nanoTime() - endNanos < 0 && numbers.get() < endNumber) {
             long begin = System.nanoTime();
             try {
-                var operation = contender.operate(numbers.getAndIncrement()).toCompletableFuture();
+                var operation = operate(caller);
                 if (!operation.isDone()) {
                     operation.whenComplete((value, error) -> {
                         count(begin, error);
-                        chained(ended);
+                        chained(caller, ended);
                     });
                     return;
                 }

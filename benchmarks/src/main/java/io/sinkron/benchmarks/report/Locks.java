@@ -5,12 +5,13 @@ import io.sinkron.benchmarks.LockTableApply;
 import io.sinkron.lock.LockRequest;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
-/** Sinkron's locks. An operation takes an exclusive lock and releases it. */
+/** Sinkron's locks. An operation takes an exclusive lock and releases it. Callers stay at their node. */
 @NullMarked
 public final class Locks {
     private static final Duration MAX_WAIT = Duration.ofSeconds(30);
@@ -25,10 +26,15 @@ public final class Locks {
 
         @Override
         public CompletionStage<?> operate(long number) {
+            return operate(number, number);
+        }
+
+        @Override
+        public CompletionStage<?> operate(long caller, long number) {
             LockRequest request = LockRequest.exclusive("lock-" + number % KEYS)
                     .owner("worker-" + number)
                     .maxWait(MAX_WAIT);
-            return node(number).locks().withLockAsync(request, lock -> CompletableFuture.completedFuture(null));
+            return node(caller).locks().withLockAsync(request, lock -> CompletableFuture.completedFuture(null));
         }
     }
 
@@ -51,7 +57,12 @@ public final class Locks {
 
         @Override
         public CompletionStage<?> operate(long number) {
-            node(number).locks().lock("lock-" + number % locks, MAX_WAIT).close();
+            return operate(number, number);
+        }
+
+        @Override
+        public CompletionStage<?> operate(long caller, long number) {
+            node(caller).locks().lock("lock-" + number % locks, MAX_WAIT).close();
             return DONE;
         }
 
@@ -117,6 +128,28 @@ public final class Locks {
         @Override
         public void close() throws IOException {
             client.close();
+            super.close();
+        }
+    }
+
+    /** Lock pairs at many clients, which spread over the three members. */
+    public static final class AtClients extends LockPairs {
+        private final List<Sinkron> clients;
+
+        /** Starts the nodes and the clients. */
+        public AtClients(int count) throws IOException {
+            super(3);
+            clients = cluster.clients(count);
+        }
+
+        @Override
+        Sinkron node(long number) {
+            return clients.get((int) (number % clients.size()));
+        }
+
+        @Override
+        public void close() throws IOException {
+            clients.forEach(Sinkron::halt);
             super.close();
         }
     }

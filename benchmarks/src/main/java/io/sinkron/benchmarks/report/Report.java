@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 
 /**
  * Measures server processes, runs the contests, and writes a page to {@code benchmarks/target/report}. {@code --short}
- * has all marks and takes about ten minutes; {@code docs/benchmarks.md} quotes from such a run.
+ * has all marks and takes about a quarter of an hour; {@code docs/benchmarks.md} quotes from such a run.
  *
  * <pre>
  * report [--short] [--only=EXPRESSION] [--release=JAR] [--redis=URI] [--out=FILE]
@@ -104,14 +104,15 @@ public final class Report {
         describe();
         part(Launches.NAME, Launches.TITLE, () -> Launches.measure(isShort));
         part(FailOver.NAME, FailOver.TITLE, () -> FailOver.measure(isShort ? 3 : 9));
-        part(IdleServers.NAME, IdleServers.TITLE, () -> IdleServers.measure(release, isShort ? 4_000 : 30_000));
+        part(IdleServers.NAME, IdleServers.TITLE, () -> IdleServers.measure(isShort ? 4_000 : 30_000));
         part(IdleClients.NAME, IdleClients.TITLE, () -> IdleClients.measure(isShort ? 10_000 : 30_000, LOG));
         part(CacheBesideQueue.NAME, CacheBesideQueue.TITLE, CacheBesideQueue::measure);
+        part(Copies.NAME, Copies.TITLE, () -> Copies.measure(directory, LOG));
         RedisServers redis = RedisServers.start(givenRedis, directory);
         if (!redis.uri().isEmpty()) {
             page.addCondition("Redis " + redis.version() + ".");
         }
-        runContests(redis, directory);
+        runContests(redis, release, directory);
         if (!redis.uri().isEmpty() && isChosen("memory", true)) {
             page.addMemory(RedisMemory.measure(redis.uri()));
         }
@@ -166,7 +167,7 @@ public final class Report {
     }
 
     /** A JVM lives from its first contest to its last. */
-    private void runContests(RedisServers redis, Path directory) throws IOException {
+    private void runContests(RedisServers redis, Optional<Path> release, Path directory) throws IOException {
         List<Contest> left = new ArrayList<>(Contests.all(isShort));
         left.removeIf(contest -> !isChosen(contest.name(), contest.seconds() > 0));
         Map<Jvm, Worker> workers = new HashMap<>();
@@ -175,9 +176,9 @@ public final class Report {
             announce(contest.name(), contest.title());
             Map<Entry, String> obstacles = new HashMap<>();
             for (Entry entry : contest.entries()) {
-                entry.obstacle(redis).ifPresent(why -> obstacles.put(entry, why));
+                entry.obstacle(redis, release).ifPresent(why -> obstacles.put(entry, why));
                 if (!obstacles.containsKey(entry) && !workers.containsKey(entry.jvm())) {
-                    workers.put(entry.jvm(), new Worker(entry.jvm(), effort, redis, directory, LOG));
+                    workers.put(entry.jvm(), new Worker(entry.jvm(), effort, redis, release, directory, LOG));
                 }
             }
             Outcome outcome = new Match(contest, effort, workers, obstacles).run(endNanos(contest, left));

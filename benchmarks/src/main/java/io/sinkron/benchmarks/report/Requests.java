@@ -1,67 +1,40 @@
 package io.sinkron.benchmarks.report;
 
+import io.sinkron.examples.cli.HttpConnection;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Queue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
 /** Work for three standalone servers, over HTTP. */
 @NullMarked
 public final class Requests {
-    private static final long MAX_IDLE_NANOS = TimeUnit.SECONDS.toNanos(20);
-
     private Requests() {}
 
     /** Opens a session and returns its id as JSON. */
     static String openSession(HttpConnection connection) throws IOException {
-        return HttpConnection.member("session", connection.call("POST /sessions", "{\"ttl_ms\":3600000}"));
+        return Servers.member("session", Servers.call(connection, "POST", "/sessions", "{\"ttl_ms\":3600000}"));
     }
 
     static void lockAndUnlock(HttpConnection connection, String session, String lock, String owner) throws IOException {
-        String route = "POST /locks/" + lock;
+        String route = "/locks/" + lock;
         String holder = "{\"session\":" + session + ",\"owner\":\"" + owner + "\",";
-        String granted = connection.call(route + "/acquire", holder + "\"mode\":\"exclusive\",\"wait_ms\":30000}");
-        connection.call(route + "/release", holder + "\"token\":" + HttpConnection.member("token", granted) + "}");
+        String granted = Servers.call(
+                connection, "POST", route + "/acquire", holder + "\"mode\":\"exclusive\",\"wait_ms\":30000}");
+        Servers.call(
+                connection, "POST", route + "/release", holder + "\"token\":" + Servers.member("token", granted) + "}");
     }
 
     private abstract static class Callers implements Contender {
         private final Servers servers;
         private final Queue<HttpConnection> idle = new ConcurrentLinkedQueue<>();
-        private long preparedNanos = System.nanoTime();
 
-        Callers(Servers servers) throws IOException {
+        Callers(Servers servers) {
             this.servers = servers;
-            connect();
-        }
-
-        private void connect() throws IOException {
-            disconnect();
             for (int i = 0; i < CALLERS; i++) {
                 idle.add(servers.connect(i % Servers.NODES));
             }
-        }
-
-        private void disconnect() throws IOException {
-            while (!idle.isEmpty()) {
-                idle.remove().close();
-            }
-        }
-
-        /** The servers close idle connections, for example while another contender warms up. */
-        @Override
-        public boolean prepare(long first) {
-            if (System.nanoTime() - preparedNanos > MAX_IDLE_NANOS) {
-                try {
-                    connect();
-                } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                }
-            }
-            preparedNanos = System.nanoTime();
-            return false;
         }
 
         abstract void request(HttpConnection connection, long number) throws IOException;
@@ -85,13 +58,15 @@ public final class Requests {
 
         @Override
         public void close() throws IOException {
-            disconnect();
+            for (HttpConnection connection : idle) {
+                connection.close();
+            }
             servers.close();
         }
     }
 
     /** Takes an exclusive lock and releases it. */
-    public static final class LockPairs extends Callers {
+    public static class LockPairs extends Callers {
         private final String session;
 
         /** Starts the servers and opens a session. */
@@ -113,6 +88,14 @@ public final class Requests {
         }
     }
 
+    /** Lock pairs at servers that the launcher has started, with its options for the JVM. */
+    public static final class LaunchedPairs extends LockPairs {
+        /** Starts the servers and opens a session. */
+        public LaunchedPairs() throws IOException, InterruptedException {
+            super(new Servers(Servers.launcher()));
+        }
+    }
+
     /** Reads one key. */
     public static final class Reads extends Callers {
         /** Starts the servers and writes the key. */
@@ -123,13 +106,13 @@ public final class Requests {
         private Reads(Servers servers) throws IOException {
             super(servers);
             try (HttpConnection connection = servers.connect(0)) {
-                connection.call("POST /cache/k", "{\"value\":\"v\"}");
+                Servers.call(connection, "POST", "/cache/k", "{\"value\":\"v\"}");
             }
         }
 
         @Override
         void request(HttpConnection connection, long number) throws IOException {
-            connection.call("GET /cache/k", "");
+            Servers.call(connection, "GET", "/cache/k", "");
         }
     }
 }

@@ -1,13 +1,18 @@
 package io.sinkron.benchmarks.report;
 
 import io.sinkron.benchmarks.LoopbackCluster;
+import io.sinkron.examples.cli.HttpConnection;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -88,7 +93,7 @@ final class Servers implements AutoCloseable {
         long begin = System.nanoTime();
         while (true) {
             try (HttpConnection connection = connect(node)) {
-                connection.call("GET /health/ready", "");
+                call(connection, "GET", "/health/ready", "");
                 return;
             } catch (IOException notYet) {
                 if (System.nanoTime() - begin > PATIENCE_NANOS || !processes[node].isAlive()) {
@@ -99,9 +104,34 @@ final class Servers implements AutoCloseable {
         }
     }
 
-    /** Opens a connection to a server. They are counted from 0. */
-    HttpConnection connect(int node) throws IOException {
-        return new HttpConnection(ports.get(node));
+    /** Returns a connection to a server. They are counted from 0. */
+    HttpConnection connect(int node) {
+        return new HttpConnection(URI.create("http://127.0.0.1:" + ports.get(node)), Optional.empty());
+    }
+
+    /** Returns the body of a successful answer. */
+    static String call(HttpConnection connection, String method, String path, String json) throws IOException {
+        HttpConnection.Answer answer = connection.exchange(
+                method,
+                path,
+                "Content-Type: application/json\r\n",
+                json.getBytes(StandardCharsets.UTF_8),
+                Duration.ofNanos(PATIENCE_NANOS));
+        if (answer.status() / 100 != 2) {
+            throw new IOException(method + " " + path + ": " + answer.status() + " " + answer.body());
+        }
+        return answer.body();
+    }
+
+    /** Returns the first member of this name in a JSON object, as JSON. Its value must be a number or a plain string. */
+    static String member(String name, String json) throws IOException {
+        int at = json.indexOf('"' + name + "\":");
+        if (at < 0) {
+            throw new IOException("no " + name + " in " + json);
+        }
+        int from = json.indexOf(':', at) + 1;
+        int comma = json.indexOf(',', from);
+        return json.substring(from, comma < 0 ? json.lastIndexOf('}') : comma);
     }
 
     Process process(int node) {
@@ -111,7 +141,7 @@ final class Servers implements AutoCloseable {
     /** Returns the leader that the first server knows. */
     int leader() throws IOException {
         try (HttpConnection connection = connect(0)) {
-            String leader = HttpConnection.member("leader", connection.call("GET /cluster", ""));
+            String leader = member("leader", call(connection, "GET", "/cluster", ""));
             return IntStream.range(0, NODES)
                     .filter(node -> leader.contains(id(node)))
                     .findFirst()

@@ -2,6 +2,7 @@ package io.sinkron.benchmarks.report;
 
 import io.sinkron.benchmarks.LoopbackCluster;
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -49,32 +51,22 @@ public final class Worker implements AutoCloseable {
     /**
      * Starts the JVM.
      *
+     * @param release the server jar of a release, whose classes replace Sinkron's in the release's JVM
      * @param parent gets a directory for its files
      * @param log gets what the process says
      */
-    Worker(Entry.Jvm jvm, Effort effort, RedisServers redis, Path parent, Path log) throws IOException {
+    Worker(Entry.Jvm jvm, Effort effort, RedisServers redis, Optional<Path> release, Path parent, Path log)
+            throws IOException {
         directory = Files.createTempDirectory(parent, "worker");
         patienceMillis = effort.patienceMillis();
-        List<String> command = java(jvm.heapGibibytes());
+        List<String> command = isolatedJava(jvm.heapGibibytes(), directory);
         command.addAll(List.of("-Dsinkron.redis=" + redis.uri(), "-Dsinkron.redis.synced=" + redis.syncedUri()));
         command.add("-D" + PATIENCE + "=" + patienceMillis);
-        // SOFAJRaft writes logs to the user's home.
-        command.addAll(List.of("-Djava.io.tmpdir=" + directory, "-Duser.home=" + directory));
-        // Hazelcast, Infinispan and JGroups look for other machines unless they are told not to.
-        command.addAll(List.of("-Djava.net.preferIPv4Stack=true", "-Dhazelcast.phone.home.enabled=false"));
-        // On two processors the JDK would start a thread for each of Hazelcast's callbacks.
-        int parallelism = Math.max(2, Runtime.getRuntime().availableProcessors() - 1);
-        command.add("-Djava.util.concurrent.ForkJoinPool.common.parallelism=" + parallelism);
-        // Hazelcast is slower without these.
-        command.addAll(List.of("--add-modules", "java.se", "--add-exports", "java.base/jdk.internal.ref=ALL-UNNAMED"));
-        for (String opened : List.of(
-                "java.base/java.lang",
-                "java.base/sun.nio.ch",
-                "java.management/sun.management",
-                "jdk.management/com.sun.management.internal")) {
-            command.addAll(List.of("--add-opens", opened + "=ALL-UNNAMED"));
-        }
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Worker.class.getName()));
+        String classPath = System.getProperty("java.class.path");
+        command.addAll(List.of(
+                "-cp",
+                jvm.isRelease() ? release.orElseThrow() + File.pathSeparator + classPath : classPath,
+                Worker.class.getName()));
         process = new ProcessBuilder(command)
                 .redirectError(Redirect.appendTo(log.toFile()))
                 .start();
@@ -91,6 +83,28 @@ public final class Worker implements AutoCloseable {
                 "-XX:+UseParallelGC",
                 // Under full load a single optimizing compiler gets a small share of the processors.
                 "-XX:CICompilerCount=9"));
+    }
+
+    /** As {@link #java}, for any of the systems. Their files go to a directory, and they look for no other machine. */
+    static List<String> isolatedJava(int heapGibibytes, Path directory) {
+        List<String> command = java(heapGibibytes);
+        // SOFAJRaft writes logs to the user's home.
+        command.addAll(List.of("-Djava.io.tmpdir=" + directory, "-Duser.home=" + directory));
+        // Hazelcast, Infinispan and JGroups look for other machines unless they are told not to.
+        command.addAll(List.of("-Djava.net.preferIPv4Stack=true", "-Dhazelcast.phone.home.enabled=false"));
+        // On two processors the JDK would start a thread for each of Hazelcast's callbacks.
+        int parallelism = Math.max(2, Runtime.getRuntime().availableProcessors() - 1);
+        command.add("-Djava.util.concurrent.ForkJoinPool.common.parallelism=" + parallelism);
+        // Hazelcast is slower without these.
+        command.addAll(List.of("--add-modules", "java.se", "--add-exports", "java.base/jdk.internal.ref=ALL-UNNAMED"));
+        for (String opened : List.of(
+                "java.base/java.lang",
+                "java.base/sun.nio.ch",
+                "java.management/sun.management",
+                "jdk.management/com.sun.management.internal")) {
+            command.addAll(List.of("--add-opens", opened + "=ALL-UNNAMED"));
+        }
+        return command;
     }
 
     /** Returns the next line of a process that has this beginning. */

@@ -13,6 +13,8 @@ final class Hazelcasts {
     /** The name of the map that has near caches. */
     static final String NEAR_CACHED = "near";
 
+    static final String CLUSTER = "benchmark";
+
     private static final int PORT = 15_701;
 
     private static final List<HazelcastInstance> MEMBERS = new CopyOnWriteArrayList<>();
@@ -23,7 +25,7 @@ final class Hazelcasts {
         List<Thread> starts = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             Config config = new Config();
-            config.setClusterName("benchmark");
+            config.setClusterName(CLUSTER);
             config.setProperty("hazelcast.logging.type", "slf4j");
             config.setProperty("hazelcast.wait.seconds.before.join", "0");
             config.getNetworkConfig()

@@ -1,5 +1,15 @@
 package io.sinkron.benchmarks.peers;
 
+import java.util.concurrent.ForkJoinPool;
+import java.util.Optional;
+import io.sinkron.wire.CommandWire;
+import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.lock.LockOwner;
+import io.sinkron.lock.LockMode;
+import io.sinkron.lock.DeadlockPolicy;
+import io.sinkron.common.Command.CommandId;
+import io.sinkron.common.Command;
+import io.sinkron.NodeId;
 import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.RaftGroupService;
@@ -21,8 +31,30 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A counter on SOFAJRaft with its default log, which is synced. SOFAJRaft doesn't forward, so all calls go to the leader. An operation is two commands, one after the other, as a lock pair is. */
+/**
+ * A counter on SOFAJRaft with its default log, which is synced. SOFAJRaft doesn't forward, so all calls go to the leader.
+ * An operation is two commands, one after the other, with the bytes of a lock pair. As in Sinkron, a continuation runs
+ * on a pool, not on the thread that applies commands, and a blocked caller is woken directly.
+ */
 public class SofaCounter implements Contender {
+    private static final CommandId ID = new CommandId(NodeId.of("n1"), 1L << 40, 100_000);
+    private static final byte[] ACQUIRE = encoded(new LockCommand.Acquire(
+            new LockOwner("0".repeat(32), "worker-100000"),
+            "lock-1000",
+            LockMode.EXCLUSIVE,
+            30_000,
+            "",
+            DeadlockPolicy.REJECT,
+            Optional.empty()));
+    private static final byte[] RELEASE = encoded(new LockCommand.CloseGrant(ID));
+
+    /** Of the kind and size of a Sinkron node's pool. */
+    private final ForkJoinPool pool = new ForkJoinPool(
+            Math.max(8, 2 * Runtime.getRuntime().availableProcessors()),
+            ForkJoinPool.defaultForkJoinWorkerThreadFactory,
+            null,
+            true);
+
     private final List<RaftGroupService> members = new ArrayList<>();
     private final CompletableFuture<Void> elected = new CompletableFuture<>();
 
@@ -45,6 +77,10 @@ public class SofaCounter implements Contender {
         elected.get(1, TimeUnit.MINUTES);
     }
 
+    private static byte[] encoded(LockCommand body) {
+        return CommandWire.encode(new Command(ID, ID.sequence(), body)).array();
+    }
+
     /** Threads that wait for each command. */
     public static final class Blocking extends SofaCounter {
         /** Starts three members and waits for a leader. */
@@ -52,8 +88,8 @@ public class SofaCounter implements Contender {
 
         @Override
         public CompletionStage<?> operate(long number) {
-            increment().join();
-            increment().join();
+            increment(ACQUIRE).join();
+            increment(RELEASE).join();
             return DONE;
         }
 
@@ -93,12 +129,12 @@ public class SofaCounter implements Contender {
 
     @Override
     public CompletionStage<?> operate(long number) {
-        return increment().thenCompose(first -> increment());
+        return increment(ACQUIRE).thenComposeAsync(first -> increment(RELEASE), pool).thenRunAsync(() -> {}, pool);
     }
 
-    CompletableFuture<Void> increment() {
+    CompletableFuture<Void> increment(byte[] command) {
         CompletableFuture<Void> applied = new CompletableFuture<>();
-        leader().apply(new Task(ByteBuffer.allocate(Long.BYTES), status -> {
+        leader().apply(new Task(ByteBuffer.wrap(command), status -> {
             if (status.isOk()) {
                 applied.complete(null);
             } else {
@@ -111,5 +147,6 @@ public class SofaCounter implements Contender {
     @Override
     public void close() {
         members.forEach(RaftGroupService::shutdown);
+        pool.shutdown();
     }
 }

@@ -20,11 +20,12 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One HTTP/1.1 connection that works on its caller's thread, for measurements. The JDK's client passes each request
- * through three threads, and costs more processor time than the server needs to answer. Not thread-safe.
+ * One HTTP/1.1 connection that works on its caller's thread, for {@code sinkron load} and the benchmarks. The JDK's
+ * client passes each request through three threads, and costs more processor time than the server needs to answer. Not
+ * thread-safe.
  */
 @NullMarked
-final class HttpConnection implements AutoCloseable {
+public final class HttpConnection implements AutoCloseable {
     /** The longest answer, its head included. */
     static final int MAX_ANSWER_BYTES = 8 << 20;
 
@@ -40,13 +41,15 @@ final class HttpConnection implements AutoCloseable {
     private @Nullable Socket socket;
 
     /** The status and the body of an answer. */
-    record Answer(int status, String body) {}
+    public record Answer(int status, String body) {}
 
     /**
+     * Creates a connection that opens with its first request.
+     *
      * @param url its path precedes that of each request
      * @param tls the trusted authorities; empty for those that the JVM knows
      */
-    HttpConnection(URI url, Optional<SSLContext> tls) {
+    public HttpConnection(URI url, Optional<SSLContext> tls) {
         this.url = url;
         this.tls = tls;
     }
@@ -92,7 +95,8 @@ final class HttpConnection implements AutoCloseable {
      *
      * @param fields further header fields, each with its CRLF
      */
-    Answer exchange(String method, String path, String fields, byte[] body, Duration patience) throws IOException {
+    public Answer exchange(String method, String path, String fields, byte[] body, Duration patience)
+            throws IOException {
         String host = url.getPort() < 0 ? url.getHost() : url.getHost() + ":" + url.getPort();
         ByteArrayOutputStream request = new ByteArrayOutputStream();
         request.writeBytes((method + " " + url.getRawPath() + path + " HTTP/1.1\r\nHost: " + host + "\r\n" + fields
