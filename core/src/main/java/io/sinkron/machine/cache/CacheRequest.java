@@ -141,6 +141,12 @@ public sealed interface CacheRequest {
      * @param descriptor the key of the descriptor's line
      */
     record Guarded(CacheRequest write, Bytes descriptor) implements CacheRequest {
+        /**
+         * After so many refusals in an unchanged generation, a write goes unguarded: the node has no room for the
+         * descriptor beside the entry.
+         */
+        public static final int MAX_ATTEMPTS = 3;
+
         @Override
         public Bytes key() {
             return write.key();

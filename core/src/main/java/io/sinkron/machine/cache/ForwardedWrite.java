@@ -59,6 +59,8 @@ final class ForwardedWrite {
     private long decidedNanos;
     /** Whether the member is being made to read the cache's descriptor. */
     private boolean isChecking;
+    /** How often that read has found the write's own generation. */
+    private int checks;
 
     /**
      * @param request a {@link Put} or an {@link Update}, guarded or not
@@ -93,7 +95,7 @@ final class ForwardedWrite {
             Optional<Remember> key = Optional.of(asked.remember().orElse(own));
             update = new Update(asked.key(), LoanMessage.AT_CLIENT, asked.maxValueBytes(), asked.durability(), key);
         }
-        if (request instanceof Guarded guarded) {
+        if (request instanceof Guarded guarded && checks < Guarded.MAX_ATTEMPTS) {
             return isChecking ? new CacheRequest.Get(guarded.descriptor()) : new Guarded(update, guarded.descriptor());
         }
         return update;
@@ -207,8 +209,10 @@ final class ForwardedWrite {
     boolean goesOnAfter(Answer answer) {
         if (isChecking) {
             isChecking = false;
-            return answer instanceof CacheAnswer.Value descriptor
+            boolean isCurrent = answer instanceof CacheAnswer.Value descriptor
                     && CacheDescriptor.generationOf(descriptor.value()) == CacheKeys.generation(request.key());
+            checks += isCurrent ? 1 : 0;
+            return isCurrent;
         }
         isChecking = isInDoubt && answer instanceof CacheAnswer.Outdated;
         return isChecking;

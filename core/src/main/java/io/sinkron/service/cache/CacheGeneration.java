@@ -42,8 +42,6 @@ import java.util.function.Function;
  * version must stay below those of the new one. Thread-safe.
  */
 final class CacheGeneration extends EntryLines {
-    /** After so many refusals in an unchanged generation, a write goes unguarded: the node has no room for the descriptor beside the entry. */
-    private static final int GUARDED_ATTEMPTS = 3;
 
     private static final long MAX_PAUSE_MILLIS = 20;
 
@@ -163,8 +161,8 @@ final class CacheGeneration extends EntryLines {
     @Override
     CompletableFuture<Answer> write(Operation<?> call, CacheRequest write) {
         return isRetentionDue
-                ? configure(call).thenCompose(done -> write(call, write, GUARDED_ATTEMPTS))
-                : write(call, write, GUARDED_ATTEMPTS);
+                ? configure(call).thenCompose(done -> write(call, write, Guarded.MAX_ATTEMPTS))
+                : write(call, write, Guarded.MAX_ATTEMPTS);
     }
 
     @Override

@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** What the search of clients doesn't reach: limits, guards, functions, listeners, and the time that things take. */
 class ClientStoriesTest {
@@ -250,6 +251,19 @@ class ClientStoriesTest {
     @Test
     void aGuardedWriteIsFoundThoughTheNextMemberHasNoDescriptor() {
         Bytes key = CacheKeys.named("c", generation(), Replica.KEY);
+        long call = unanswered(new Guarded(put(key, "v", Optional.empty()), DESCRIPTOR));
+        long version = all.first.lines().get(key).value.version();
+
+        failOver();
+
+        assertEquals(new CacheAnswer.Written(key, version), all.answers.get(call));
+    }
+
+    @Test
+    @Timeout(value = 10, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void aGuardedWriteIsFoundThoughTheNextMemberHasNoRoomForTheDescriptorBesideIt() {
+        Bytes key = CacheKeys.named("c", generation(), Replica.KEY);
+        all.second.replica.node.region(0, new CacheRequest.CacheRegion("c", 1, 1 << 20), all.now);
         long call = unanswered(new Guarded(put(key, "v", Optional.empty()), DESCRIPTOR));
         long version = all.first.lines().get(key).value.version();
 
