@@ -1,5 +1,6 @@
 package io.sinkron.examples.http;
 
+import io.sinkron.runtime.RevocableFuture;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -17,8 +18,16 @@ public final class Pending<T> {
     private final CompletableFuture<T> result;
     private final Runnable cancelSource;
 
+    /** The future from which the result is made. */
+    private final CompletableFuture<?> source;
+
     private Pending(CompletableFuture<T> result, Runnable cancelSource) {
+        this(result, result, cancelSource);
+    }
+
+    private Pending(CompletableFuture<T> result, CompletableFuture<?> source, Runnable cancelSource) {
         this.result = result;
+        this.source = source;
         this.cancelSource = cancelSource;
     }
 
@@ -40,14 +49,14 @@ public final class Pending<T> {
 
     /** The result, changed. */
     public <U> Pending<U> map(Function<? super T, ? extends U> change) {
-        return new Pending<>(result.thenApply(change), cancelSource);
+        return new Pending<>(result.thenApply(change), source, cancelSource);
     }
 
     /** The result of a second call that is made when this one has its result; not made at all if this was cancelled before. */
     public <U> Pending<U> then(Function<? super T, Pending<U>> next) {
         Link<U> link = new Link<>();
         CompletableFuture<U> chained = result.thenCompose(value -> link.start(() -> next.apply(value)));
-        return new Pending<>(chained, () -> {
+        return new Pending<>(chained, source, () -> {
             cancelSource.run();
             link.cancel();
         });
@@ -55,7 +64,8 @@ public final class Pending<T> {
 
     /** The result, or what {@code otherwise} makes of the failure. */
     public Pending<T> recover(Function<Throwable, T> otherwise) {
-        return new Pending<>(result.exceptionally(failure -> otherwise.apply(unwrapped(failure))), cancelSource);
+        return new Pending<>(
+                result.exceptionally(failure -> otherwise.apply(unwrapped(failure))), source, cancelSource);
     }
 
     /** Cancels the call that this waits for. A result that already exists is still delivered. */
@@ -63,8 +73,14 @@ public final class Pending<T> {
         cancelSource.run();
     }
 
-    /** Calls once with the result or the failure, on the executor. */
+    /**
+     * Calls once with the result or the failure, on the executor. The steps that make the result from the first call's
+     * run there too, if that call is still under way.
+     */
     public void whenDone(BiConsumer<T, Throwable> action, Executor executor) {
+        if (source instanceof RevocableFuture<?> call) {
+            call.settleOn(executor);
+        }
         result.whenCompleteAsync(
                 (value, failure) -> action.accept(value, failure == null ? null : unwrapped(failure)), executor);
     }

@@ -1,6 +1,7 @@
 package io.sinkron.examples.http;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,8 +45,10 @@ public final class Router implements Handler {
     @Override
     public Pending<Response> handle(Request request) {
         String[] segments = request.rawPath().split("/", -1);
+        String[] decoded = new String[segments.length];
+        Arrays.setAll(decoded, i -> PercentCoding.decode(segments[i]).orElse("\0"));
         for (Route route : routes) {
-            if (route.matches(segments)) {
+            if (route.matches(decoded)) {
                 Handler handler = route.handlers.get(request.method());
                 if (handler == null) {
                     throw new ProblemException(Problem.methodNotAllowed(route.allow()));
@@ -77,7 +80,8 @@ public final class Router implements Handler {
 
         /** Adds a route. */
         public Builder route(String method, String pattern, Handler handler) {
-            Route route = routes.computeIfAbsent(pattern, p -> new Route(List.of(p.split("/", -1)), new TreeMap<>()));
+            Route route =
+                    routes.computeIfAbsent(pattern, p -> new Route(p, List.of(p.split("/", -1)), new TreeMap<>()));
             if (route.handlers.put(method, handler) != null) {
                 throw new IllegalArgumentException(method + " " + pattern + " is there twice");
             }
@@ -105,7 +109,7 @@ public final class Router implements Handler {
     }
 
     /** All methods of one pattern. */
-    private record Route(List<String> segmentPatterns, Map<String, Handler> handlers) {
+    private record Route(String pattern, List<String> segmentPatterns, Map<String, Handler> handlers) {
         static boolean isPart(String segment) {
             return segment.startsWith("{");
         }
@@ -116,8 +120,7 @@ public final class Router implements Handler {
             }
             for (int i = 0; i < segments.length; i++) {
                 String wanted = segmentPatterns.get(i);
-                if (!isPart(wanted)
-                        && !PercentCoding.decode(segments[i]).orElse("\0").equals(wanted)) {
+                if (!segments[i].equals(wanted) && !isPart(wanted)) {
                     return false;
                 }
             }
@@ -141,10 +144,6 @@ public final class Router implements Handler {
                 methods.add("HEAD");
             }
             return String.join(", ", methods);
-        }
-
-        String pattern() {
-            return String.join("/", segmentPatterns);
         }
 
         /** Sorts fixed segments before named ones, position by position. */
