@@ -245,7 +245,7 @@
           </archive>
         </configuration>
       </plugin>
-      <!-- An application of somebody else, built against the artifacts as they will be published: src/it/shop. -->
+      <!-- Applications of somebody else, built against the artifacts as they will be published: src/it. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-invoker-plugin</artifactId>
@@ -281,6 +281,7 @@
               <cloneProjectsTo>${project.build.directory}/boot4</cloneProjectsTo>
               <properties>
                 <boot.version>${boot4.version}</boot.version>
+                <jackson.group>tools.jackson.module</jackson.group>
               </properties>
             </configuration>
           </execution>

@@ -17,6 +17,7 @@ final class Manual {
     static final String BEAN = "java\n(?=@)";
 
     private static final Path ROOT = Path.of("..", "..");
+    private static final String PACKAGE = "package docs;";
     private static final String IMPORTS = Stream.of(
                     "io.sinkron",
                     "io.sinkron.lock",
@@ -35,8 +36,7 @@ final class Manual {
                     "org.springframework.transaction.event",
                     "org.springframework.util")
             .map(name -> "import " + name + ".*;")
-            .collect(Collectors.joining(
-                    "", "package docs;", "import org.springframework.cache.annotation.Cacheable;\n"));
+            .collect(Collectors.joining("", PACKAGE, "import org.springframework.cache.annotation.Cacheable;\n"));
 
     private Manual() {}
 
@@ -56,7 +56,8 @@ final class Manual {
                 .findFirst()
                 .orElseThrow()
                 .group(1);
-        Path file = Files.writeString(directory.resolve(name + ".java"), IMPORTS + block);
+        Path file = Files.writeString(
+                directory.resolve(name + ".java"), block.startsWith("import ") ? PACKAGE + block : IMPORTS + block);
         String[] arguments = {"-proc:none", "-parameters", "-d", directory.toString(), file.toString()};
         assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments), block);
         return "docs." + name;

@@ -1,0 +1,57 @@
+package io.sinkron.spring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.FreePorts;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.util.FileSystemUtils;
+
+/** Runs the Kotlin application of {@code src/it/teahouse}, which the build has made under both lines of Spring Boot. */
+@Tag("slow")
+class TeahouseIT {
+    private static final int STARTS = 3;
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 4})
+    void devToolsRestartsAMemberWithItsPortAndDiskAndAllServicesWork(int boot, @TempDir Path directory)
+            throws IOException {
+        Path built = Path.of("target", "boot" + boot, "teahouse", "target");
+        Path classes = directory.resolve("classes");
+        FileSystemUtils.copyRecursively(built.resolve("classes"), classes);
+        try (Child app = Child.java(
+                "-cp",
+                classes + File.pathSeparator + Files.readString(built.resolve("classpath.txt")),
+                "teahouse.TeahouseKt",
+                "--sinkron.node=n1",
+                "--sinkron.members=n1=127.0.0.1:" + FreePorts.next(),
+                "--sinkron.data-directory=" + directory.resolve("data"),
+                "--spring.devtools.livereload.enabled=false",
+                "--spring.devtools.restart.poll-interval=200ms",
+                "--spring.devtools.restart.quiet-period=100ms")) {
+            for (int start = 1; start <= STARTS; start++) {
+                assertEquals("true, 1 loop, RestartClassLoader", app.await("START " + start + ":"), app::toString);
+                if (start < STARTS) {
+                    Files.writeString(classes.resolve("change-" + start + ".properties"), "");
+                }
+            }
+            assertTrue(app.toString().contains("(v" + boot + "."), app::toString);
+            assertFalse(app.toString().contains(" ERROR "), app::toString);
+        }
+    }
+
+    @Test
+    void theApplicationHasTheManualsKotlin() throws IOException {
+        String source = Files.readString(Path.of("src/it/teahouse/src/main/kotlin/teahouse/Accounts.kt"));
+        assertTrue(source.contains(Manual.blocks("docs/recipes.md", "kotlin\n").get(0)));
+    }
+}
