@@ -28,11 +28,13 @@ import io.sinkron.machine.client.ClientMessage.Returned;
 import io.sinkron.machine.client.ClientMessage.WaitEnded;
 import io.sinkron.machine.client.ClientMessage.Waiting;
 import io.sinkron.machine.client.ClientRequest;
+import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueRequest;
 import io.sinkron.service.Request;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
+import java.lang.reflect.Field;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -295,6 +297,22 @@ class ClientRequestsTest {
                         .map(each -> List.of(each.sequence(), each.untilMillis() - CLUSTER_MILLIS))
                         .collect(Collectors.toSet()));
         assertEquals(3, Collections.frequency(member.times(Propose.class), 30_500L));
+    }
+
+    @Test
+    void theValidTimesOfAnsweredCommandsAreForgotten() throws ReflectiveOperationException {
+        for (int sequence = 1; sequence <= 10; sequence++) {
+            member.call(1_000, Request.replicate(new LockCommand.PassTime()));
+            member.send(new ClientMessage.Applied(sequence, new LockAnswer.Done()));
+            member.pass(30_000);
+        }
+        assertEquals(1, ((Map<?, ?>) field(field(member.client, "commands"), "untilMillis")).size());
+    }
+
+    private static Object field(Object owner, String name) throws ReflectiveOperationException {
+        Field field = owner.getClass().getDeclaredField(name);
+        field.setAccessible(true);
+        return field.get(owner);
     }
 
     @Test

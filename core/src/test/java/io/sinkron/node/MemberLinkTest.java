@@ -93,6 +93,12 @@ class MemberLinkTest {
     }
 
     @Test
+    void aConfiguredAddressHasUpToFourAttemptsThatHang() {
+        member.pass(9_000);
+        assertEquals(4, member.all(Connect.class).size());
+    }
+
+    @Test
     void anAttemptIsClosedIfItDoesNotOpenOrIsNotWelcomed() {
         member.pass(10_000);
         assertEquals(List.of(10_000L), member.times(Disconnect.class));

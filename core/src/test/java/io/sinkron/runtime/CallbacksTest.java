@@ -37,6 +37,21 @@ class CallbacksTest {
     }
 
     @Test
+    void aThreadOfTheApplicationGetsItsOwnClassLoaderBack() {
+        SystemPlatform platform = new SystemPlatform("test");
+        Thread thread = Thread.currentThread();
+        ClassLoader ofNode = thread.getContextClassLoader();
+        ClassLoader own = new ClassLoader(null) {};
+        thread.setContextClassLoader(own);
+        try {
+            platform.runForApplication(() -> assertEquals(ofNode, thread.getContextClassLoader()));
+            assertEquals(own, thread.getContextClassLoader());
+        } finally {
+            thread.setContextClassLoader(ofNode);
+        }
+    }
+
+    @Test
     void codeRunsOnTheApplicationsExecutor() throws Exception {
         ExecutorService pool = Executors.newFixedThreadPool(1, task -> new Thread(task, "application"));
         try {

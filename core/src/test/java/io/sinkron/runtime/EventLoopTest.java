@@ -35,6 +35,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -175,6 +176,18 @@ class EventLoopTest {
         assertInstanceOf(LockAnswer.Done.class, call(new LockCommand.PassTime()).join());
         receiver().outnumbered(number);
         assertTrue(reasonOfStop().contains("another process with this node's name"));
+    }
+
+    /** If each call waited for the loop's next timer, this would take minutes. */
+    @Test
+    void aCallWakesTheLoopAlsoAfterTurnsOfOtherThreads() throws IOException {
+        start(SELF, PEER);
+        for (int i = 0; i < 500; i++) {
+            receiver().receivedMore(PEER, 1, MESSAGE);
+            receiver().receivedAll();
+            awaitTurn();
+        }
+        assertEquals(Set.of(PEER), loop.status().heard());
     }
 
     @Test

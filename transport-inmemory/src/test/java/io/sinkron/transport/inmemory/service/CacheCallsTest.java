@@ -249,6 +249,16 @@ class CacheCallsTest {
     }
 
     @Test
+    void theCollectorEndsWithItsNode() {
+        open();
+        node.reportStop();
+        node.pass(10_000);
+        int timers = node.timers();
+        node.pass(60_000);
+        assertEquals(timers, node.timers());
+    }
+
+    @Test
     void aSearchRunsAloneAndIsRepeatedAfterAFailure() {
         CoherentCache<String, String> cache = open();
         node.answer(ListKeys.class, UNAVAILABLE).once();

@@ -79,9 +79,11 @@ final class InterceptedNode implements InvocationInterceptor {
     private final List<Object> cancelled = new ArrayList<>();
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
     private final List<Consumer<NodeEvent>> listeners = new ArrayList<>();
+    private final CompletableFuture<Void> reportedStop = new CompletableFuture<>();
     private Consumer<NodeEffect.Loss> losses;
     private boolean areLossesTold = true;
     private long lostEvents;
+    private int timers;
     private long suspendedNanos;
 
     private record Made(Call call, Object subject, long millis) {}
@@ -94,6 +96,9 @@ final class InterceptedNode implements InvocationInterceptor {
                     losses = cast(arguments[0]);
                     real.onLoss(loss ->
                             Optional.of(loss).filter(told -> areLossesTold).ifPresent(losses));
+                }
+                case "whenStopped" -> {
+                    return real.whenStopped().acceptEither(reportedStop, stopped -> {});
                 }
                 case "subscribe" -> {
                     return subscribe(cast(arguments[0]));
@@ -261,6 +266,11 @@ final class InterceptedNode implements InvocationInterceptor {
         listeners.forEach(listener -> listener.accept(event));
     }
 
+    /** Tells the services that the node has stopped, while the test's thread lives on. */
+    void reportStop() {
+        reportedStop.complete(null);
+    }
+
     /** Keeps the losses that the node finds from the services, as if it lagged. */
     void hideLosses() {
         areLossesTold = false;
@@ -307,6 +317,11 @@ final class InterceptedNode implements InvocationInterceptor {
 
     List<Command.CommandId> grants() {
         return grants;
+    }
+
+    /** Returns how many timers the services have set. */
+    int timers() {
+        return timers;
     }
 
     boolean hasListeners() {
@@ -436,6 +451,7 @@ final class InterceptedNode implements InvocationInterceptor {
 
         @Override
         public Runnable after(long nanos, Runnable step) {
+            timers++;
             return process.platform().after(nanos, step);
         }
 
