@@ -12,26 +12,18 @@ import io.sinkron.node.NodeOptions;
 import io.sinkron.simulation.Choices.Break;
 import io.sinkron.simulation.Choices.Step;
 import io.sinkron.simulation.Story.Kind;
-import io.sinkron.transport.inmemory.sim.fault.FaultDraw;
-import io.sinkron.transport.inmemory.sim.fault.FaultInjector;
-import io.sinkron.transport.inmemory.sim.fault.FaultInjector.ReturnedLeases;
 import io.sinkron.transport.inmemory.sim.fault.Faults;
 import io.sinkron.transport.inmemory.sim.fault.PlannedFault;
+import io.sinkron.transport.inmemory.sim.fault.SeededCluster;
 import io.sinkron.transport.inmemory.sim.world.LinkQuality;
-import io.sinkron.transport.inmemory.sim.world.Recorder;
 import io.sinkron.transport.inmemory.sim.world.Scheduler;
 import io.sinkron.transport.inmemory.sim.world.SeededRandom;
-import io.sinkron.transport.inmemory.sim.world.SimulatedClient;
 import io.sinkron.transport.inmemory.sim.world.SimulatedHost;
-import io.sinkron.transport.inmemory.sim.world.SimulatedNetwork;
 import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
 import io.sinkron.transport.inmemory.sim.world.SimulatedProcess;
-import io.sinkron.transport.inmemory.sim.world.SimulatedStore;
 import io.sinkron.transport.inmemory.sim.world.Violation;
-import io.sinkron.transport.inmemory.sim.world.World;
 import io.sinkron.transport.inmemory.sim.world.WorldObserver;
 import io.sinkron.wal.FileLogOptions;
-import io.sinkron.wire.MessageWire;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -43,6 +35,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -60,7 +53,6 @@ final class Run {
     private static final long RECOVERY_NANOS = 60_000 * MILLI;
 
     private static final long FIRST_STEP_NANOS = 2_000 * MILLI;
-    private static final long LOOK_NANOS = 100 * MILLI;
     private static final int SEGMENT_BYTES = 1 << 20;
     private static final int MOST_CLOCK_OFF_MILLIS = 2_000;
 
@@ -73,11 +65,7 @@ final class Run {
     private final Choices choices;
     private final Optional<Journal> journal;
     private final Scheduler scheduler;
-    private final Recorder recorder;
-    private final World world;
-    private final List<SimulatedNode> nodes = new ArrayList<>();
-    private final List<SimulatedClient> clientNodes = new ArrayList<>();
-    private final FaultInjector faults;
+    private final SeededCluster cluster;
     private final Surroundings surroundings;
     private final List<List<Step>> steps = new ArrayList<>();
     private final Map<Thread, Client> clients = new HashMap<>();
@@ -133,29 +121,19 @@ final class Run {
         this.journal = journal;
         int variant = only.map(Choices::variant).orElse(0);
         SeededRandom delays = variant == 0 ? this.seed : this.seed.split("variant " + variant);
-        this.scheduler = new Scheduler(delays.split("ties"));
-        this.recorder = new Recorder(scheduler);
         FaultRates rates = new FaultRates(plan.faults(), this.seed.split("rates"));
         Faults drawn = rates.draw();
         this.choices = only.orElseGet(() -> draw(drawn));
         this.isClockWrong = drawn.nodes().maxRatePpm() > 0;
         Faults chosen = drawn.without(quality -> !choices.without().contains(quality));
-        ReturnedLeases returned = new ReturnedLeases();
-        List<WorldObserver> observers = new ArrayList<>(List.of(returned));
-        journal.ifPresent(told -> {
-            told.follow(scheduler);
-            observers.add(told);
+        this.cluster = new SeededCluster(this.seed, delays, chosen, false, Optional.empty(), parts -> {
+            journal.ifPresent(told -> told.follow(parts.scheduler()));
+            return journal.stream().map(WorldObserver.class::cast).toList();
         });
-        this.world = new World(
-                scheduler,
-                new SimulatedNetwork(scheduler, delays.split("network"), recorder, new MessageWire(), false),
-                new SimulatedStore(scheduler, delays.split("store"), recorder),
-                recorder,
-                observers);
+        this.scheduler = cluster.world().scheduler();
         this.surroundings = new Surroundings(
                 scheduler, delays.split("surroundings"), this::check, what -> begin(Kind.CALL, what), this::nextCall);
         surroundings.quality(chosen.links());
-        this.faults = new FaultInjector(chosen, world, nodes, clientNodes, returned, this.seed.split("faults"));
         for (int i = 0; i < plan.clients().size(); i++) {
             int client = i;
             steps.add(choices.steps().stream()
@@ -165,19 +143,16 @@ final class Run {
         this.unsettled = new ArrayList<>(plan.invariants().stream()
                 .filter(invariant -> invariant.when() == Invariant.When.IN_THE_END)
                 .toList());
-        plan.members().forEach(id -> nodes.add(node(id, rates.hasStore(), delays)));
+        plan.members().forEach(id -> addMember(id, rates.hasStore()));
         for (NodeId id : plan.others()) {
-            SimulatedClient client = new SimulatedClient(id, nodes.get(0).options(), world, delays.split(id.value()));
-            client.application(process -> live(process, nodes.size() + clientNodes.indexOf(client)), LOCK_TIME_TO_LIVE);
-            clientNodes.add(client);
+            int node = cluster.hosts().size();
+            cluster.addClient(id).application(process -> live(process, node), LOCK_TIME_TO_LIVE);
         }
     }
 
     private Choices draw(Faults drawn) {
         List<Choices.Event> events = new ArrayList<>();
-        FaultDraw draw = new FaultDraw(plan.nodes(), seed.split("faults"));
-        draw.draw(drawn, plan.durationNanos()).forEach(fault -> events.add(new Break(fault)));
-        draw.drawForClients(drawn, plan.clientNodes(), plan.durationNanos())
+        SeededCluster.plan(seed, drawn, plan.nodes(), plan.clientNodes(), plan.durationNanos())
                 .forEach(fault -> events.add(new Break(fault)));
         for (int client = 0; client < plan.clients().size(); client++) {
             SeededRandom pauses = seed.split("pauses of " + client);
@@ -191,7 +166,7 @@ final class Run {
         return new Choices(events, Set.of(), plan.durationNanos(), 0);
     }
 
-    private SimulatedNode node(NodeId id, boolean hasStore, SeededRandom delays) {
+    private void addMember(NodeId id, boolean hasStore) {
         SortedMap<NodeId, String> founders = new TreeMap<>();
         plan.members().forEach(member -> founders.put(member, ""));
         NodeOptions options = new NodeOptions(
@@ -209,11 +184,10 @@ final class Run {
                 LockLimits.DEFAULT,
                 QueueBrokerOptions.DEFAULT,
                 CacheOptions.DEFAULT);
-        SimulatedNode node = new SimulatedNode(
-                options, FileLogOptions.ofSegmentBytes(SEGMENT_BYTES), world, delays.split(id.value()));
+        int index = cluster.members().size();
+        SimulatedNode node = cluster.addMember(options, FileLogOptions.ofSegmentBytes(SEGMENT_BYTES));
         node.staysMember();
-        node.application(process -> live(process, nodes.indexOf(node)), LOCK_TIME_TO_LIVE);
-        return node;
+        node.application(process -> live(process, index), LOCK_TIME_TO_LIVE);
     }
 
     /** Starts the clients of a process. */
@@ -234,11 +208,9 @@ final class Run {
     Result go() {
         Optional<Failure> failure = Optional.empty();
         try {
-            faults.start(choices.faults());
+            cluster.faults().start(choices.faults());
             choices.faults().forEach(this::tell);
-            SeededRandom starts = seed.split("starts");
-            nodes.forEach(node -> scheduler.after(starts.nextLong(100 * MILLI), node::start));
-            clientNodes.forEach(node -> scheduler.after(starts.nextLong(100 * MILLI), node::start));
+            cluster.start();
             scheduler.runUntil(choices.untilNanos());
             heal();
             settle();
@@ -249,21 +221,25 @@ final class Run {
             failure = Optional.of(failure(violation.invariant(), violation.getMessage(), violation));
         } finally {
             isOver = true;
-            world.close();
+            cluster.world().close();
         }
         SimulationReport report = new SimulationReport(
                 1, surroundings.elapsed(), begun, refused, choices.faults().size());
-        return new Result(report, recorder.hash().value(), failure);
+        return new Result(report, cluster.world().recorder().hash().value(), failure);
     }
 
     /** Without a journal the same events happen, as each event of the scheduler draws from the seed. */
     private void tell(PlannedFault fault) {
         // Just after it has begun, so that cuts can be seen.
         scheduler.at(fault.atMillis() * MILLI + 1, () -> {
-            SimulatedHost host = fault.node() == 0 ? nodes.get(0) : faults.host(fault);
+            SimulatedHost host = fault.node() == 0
+                    ? cluster.members().get(0)
+                    : cluster.faults().host(fault);
             boolean isSeen = fault.node() == 0 || host.isUp();
-            Optional<Journal.Open> begun =
-                    isSeen ? journal.flatMap(book -> book.breaks(fault, host.id(), world.network())) : Optional.empty();
+            Optional<Journal.Open> begun = isSeen
+                    ? journal.flatMap(book ->
+                            book.breaks(fault, host.id(), cluster.world().network()))
+                    : Optional.empty();
             scheduler.after(fault.lastsMillis() * MILLI, () -> begun.ifPresent(one -> one.end("")));
         });
     }
@@ -274,25 +250,27 @@ final class Run {
 
     private void heal() {
         isHealed = true;
-        faults.stop();
+        cluster.faults().stop();
         surroundings.quality(LinkQuality.PERFECT);
     }
 
     /** Waits until the steps that were under way have ended, and what must hold in the end has held. */
     private void settle() {
-        long end = scheduler.nowNanos() + RECOVERY_NANOS;
         BitSet stuck = (BitSet) busy.clone();
-        while (!stuck.isEmpty() || !unsettled.isEmpty()) {
-            if (scheduler.nowNanos() > end) {
-                String invariant = unsettled.isEmpty()
-                        ? "every step ends once everything works again"
-                        : unsettled.get(0).name();
-                String who = stuck.isEmpty() ? "" : Client.name(stuck.nextSetBit(0)) + " still runs its step\n";
-                throw new Broken(invariant, who + surroundings.describe(), null);
+        long healedNanos = scheduler.nowNanos();
+        BooleanSupplier isSettled = () -> {
+            if (scheduler.nowNanos() > healedNanos) {
+                stuck.and(busy);
+                checkUnsettled();
             }
-            scheduler.runUntil(scheduler.nowNanos() + LOOK_NANOS);
-            stuck.and(busy);
-            checkUnsettled();
+            return stuck.isEmpty() && unsettled.isEmpty();
+        };
+        if (!cluster.runUntil(isSettled, RECOVERY_NANOS)) {
+            String invariant = unsettled.isEmpty()
+                    ? "every step ends once everything works again"
+                    : unsettled.get(0).name();
+            String who = stuck.isEmpty() ? "" : Client.name(stuck.nextSetBit(0)) + " still runs its step\n";
+            throw new Broken(invariant, who + surroundings.describe(), null);
         }
     }
 

@@ -1,8 +1,7 @@
 package io.sinkron.simulation;
 
-import io.sinkron.simulation.Choices.Event;
 import io.sinkron.simulation.Run.Failure;
-import java.util.ArrayList;
+import io.sinkron.transport.inmemory.sim.fault.DeltaDebugging;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -12,8 +11,8 @@ import java.util.function.Function;
 
 /**
  * Looks for the shortest run that still breaks the same invariant. It tries the last seconds before the failure alone,
- * then without whole clients and kinds of faults, and then by delta debugging (Zeller and Hildebrandt, "Simplifying and
- * Isolating Failure-Inducing Input", IEEE TSE 2002) without single steps and faults.
+ * then without whole clients and kinds of faults, and then by delta debugging without
+ * single steps and faults.
  *
  * <p>A failure may need a fault within a few milliseconds of a step, and with less going on all messages have other
  * delays. So each attempt is made in several variants of these.
@@ -59,10 +58,8 @@ final class Shortening {
         for (String quality : Choices.QUALITIES) {
             attempt(best.choices().leavingOut(quality));
         }
-        boolean isShorter = true;
-        while (isShorter && nanosLeft > 0) {
-            isShorter = chunks();
-        }
+        DeltaDebugging.minimize(
+                () -> best.choices().events(), rest -> attempt(best.choices().with(rest)));
         attempt(best.choices().from(0, FORMED_MILLIS));
         return best;
     }
@@ -100,24 +97,5 @@ final class Shortening {
                             .filter(event -> !event.group().equals(group))
                             .toList()));
         }
-    }
-
-    /** One pass of delta debugging: halves first, then quarters, then one by one. Returns whether anything went. */
-    private boolean chunks() {
-        boolean isShorter = false;
-        for (int size = Math.max(1, best.choices().events().size() / 2); size >= 1; size /= 2) {
-            int from = 0;
-            while (from < best.choices().events().size() && nanosLeft > 0) {
-                List<Event> events = best.choices().events();
-                List<Event> rest = new ArrayList<>(events.subList(0, from));
-                rest.addAll(events.subList(Math.min(events.size(), from + size), events.size()));
-                if (attempt(best.choices().with(rest))) {
-                    isShorter = true;
-                } else {
-                    from += size;
-                }
-            }
-        }
-        return isShorter;
     }
 }

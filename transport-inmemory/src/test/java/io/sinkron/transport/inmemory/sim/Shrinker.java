@@ -1,8 +1,8 @@
 package io.sinkron.transport.inmemory.sim;
 
+import io.sinkron.transport.inmemory.sim.fault.DeltaDebugging;
 import io.sinkron.transport.inmemory.sim.fault.FaultKind;
 import io.sinkron.transport.inmemory.sim.fault.PlannedFault;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -11,8 +11,8 @@ import java.util.function.Function;
 
 /**
  * Makes a failing run small: tries it again with less and less of what its seed had decided, and keeps what still breaks the same rule. First the
- * cheap cuts (what begins after the failure, all faults, whole kinds, whole services, most clients), then delta debugging (Zeller and Hildebrandt,
- * "Simplifying and Isolating Failure-Inducing Input", IEEE TSE 2002) over what is left of the list, then fewer nodes.
+ * cheap cuts (what begins after the failure, all faults, whole kinds, whole services, most clients), then delta debugging
+ * over what is left of the list, then fewer nodes.
  */
 final class Shrinker {
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -41,10 +41,9 @@ final class Shrinker {
         wholeKinds();
         parts();
         clients();
-        boolean smaller = true;
-        while (smaller && runsLeft > 0) {
-            smaller = singleFaults();
-        }
+        DeltaDebugging.minimize(
+                () -> best.decisions().faults(),
+                rest -> attempt(best.decisions().withFaults(rest)));
         fewerNodes();
         return best;
     }
@@ -98,25 +97,6 @@ final class Shrinker {
                 return;
             }
         }
-    }
-
-    /** One pass of delta debugging: halves first, then quarters, then one by one. Returns whether anything went. */
-    private boolean singleFaults() {
-        boolean smaller = false;
-        for (int size = Math.max(1, best.decisions().faults().size() / 2); size >= 1; size /= 2) {
-            int from = 0;
-            while (from < best.decisions().faults().size()) {
-                List<PlannedFault> faults = best.decisions().faults();
-                List<PlannedFault> rest = new ArrayList<>(faults.subList(0, from));
-                rest.addAll(faults.subList(Math.min(faults.size(), from + size), faults.size()));
-                if (attempt(best.decisions().withFaults(rest))) {
-                    smaller = true;
-                } else {
-                    from += size;
-                }
-            }
-        }
-        return smaller;
     }
 
     private void fewerNodes() {

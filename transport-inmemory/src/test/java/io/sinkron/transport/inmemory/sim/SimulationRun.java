@@ -5,10 +5,10 @@ import io.sinkron.node.NodeOptions;
 import io.sinkron.node.core.Node;
 import io.sinkron.transport.inmemory.sim.fault.FaultDraw;
 import io.sinkron.transport.inmemory.sim.fault.FaultInjector;
-import io.sinkron.transport.inmemory.sim.fault.FaultInjector.ReturnedLeases;
 import io.sinkron.transport.inmemory.sim.fault.FaultKind;
 import io.sinkron.transport.inmemory.sim.fault.Faults;
 import io.sinkron.transport.inmemory.sim.fault.PlannedFault;
+import io.sinkron.transport.inmemory.sim.fault.SeededCluster;
 import io.sinkron.transport.inmemory.sim.invariant.CacheInvariants;
 import io.sinkron.transport.inmemory.sim.invariant.ClockInvariants;
 import io.sinkron.transport.inmemory.sim.invariant.RaftInvariants;
@@ -17,32 +17,26 @@ import io.sinkron.transport.inmemory.sim.workload.ApplicationWorkload;
 import io.sinkron.transport.inmemory.sim.workload.MembershipWorkload;
 import io.sinkron.transport.inmemory.sim.workload.Pace;
 import io.sinkron.transport.inmemory.sim.workload.Workload;
+import io.sinkron.transport.inmemory.sim.world.Marks;
 import io.sinkron.transport.inmemory.sim.world.Recorder;
 import io.sinkron.transport.inmemory.sim.world.Scheduler;
 import io.sinkron.transport.inmemory.sim.world.SeededRandom;
-import io.sinkron.transport.inmemory.sim.world.SimulatedClient;
-import io.sinkron.transport.inmemory.sim.world.SimulatedHost;
-import io.sinkron.transport.inmemory.sim.world.SimulatedNetwork;
 import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
-import io.sinkron.transport.inmemory.sim.world.SimulatedStore;
 import io.sinkron.transport.inmemory.sim.world.Violation;
 import io.sinkron.transport.inmemory.sim.world.World;
-import io.sinkron.wire.MessageWire;
+import io.sinkron.transport.inmemory.sim.world.WorldObserver;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * One run: builds the world from the seed, lets it go wrong, heals it, waits until it serves again, and compares what everybody was told. Used
  * once.
  */
 final class SimulationRun {
-    private static final long STEP_NANOS = 100_000_000;
-
     /** So near to the others a node that was replaced has to come before it's counted on. */
     private static final long CAUGHT_UP_ENTRIES = 64;
 
@@ -50,8 +44,8 @@ final class SimulationRun {
     private final SeededRandom seed;
     private final Scheduler scheduler;
     private final Recorder recorder;
-    private final List<SimulatedNode> nodes = new ArrayList<>();
-    private final List<SimulatedClient> clientNodes = new ArrayList<>();
+    private final List<SimulatedNode> nodes;
+    private final SeededCluster cluster;
     private final RaftInvariants raft;
     private final CacheInvariants cache;
     private final Faults chosenFaults;
@@ -64,16 +58,12 @@ final class SimulationRun {
     SimulationRun(SimulationPlan plan) {
         this.plan = plan;
         this.seed = new SeededRandom(plan.seed());
-        this.scheduler = new Scheduler(seed.split("ties"));
-        this.recorder =
-                plan.trace().map(trace -> new Recorder(scheduler, trace)).orElseGet(() -> new Recorder(scheduler));
         Swarm swarm = new Swarm(seed.split("swarm"));
         List<NodeId> ids = new ArrayList<>();
         Faults drawn = swarm.faults();
         this.chosenFaults = plan.faults().orElse(drawn);
-        FaultDraw draw = new FaultDraw(plan.nodes(), seed.split("faults"));
-        List<PlannedFault> planned = new ArrayList<>(draw.draw(chosenFaults, plan.durationNanos()));
-        planned.addAll(draw.drawForClients(chosenFaults, plan.clientNodes(), plan.durationNanos()));
+        List<PlannedFault> planned =
+                SeededCluster.plan(seed, chosenFaults, plan.nodes(), plan.clientNodes(), plan.durationNanos());
         this.decisions =
                 plan.decisions().orElseGet(() -> new Decisions(plan.nodes(), Set.of(), Decisions.ALL_CLIENTS, planned));
         int joiners = decisions.has("membership") && plan.workloads().isEmpty()
@@ -83,30 +73,22 @@ final class SimulationRun {
             ids.add(NodeId.of("n" + i));
         }
         List<NodeId> founders = List.copyOf(ids.subList(0, decisions.nodes()));
-        this.raft = new RaftInvariants(founders, ids.subList(founders.size(), ids.size()), recorder.marks());
-        this.cache = new CacheInvariants(nodes);
-        SimulatedNetwork network = new SimulatedNetwork(
-                scheduler, seed.split("network"), recorder, new MessageWire(), plan.throughCodec());
-        SimulatedStore store = new SimulatedStore(scheduler, seed.split("store"), recorder);
-        store.clockOff(swarm.storeClockOffMillis());
-        ReturnedLeases returned = new ReturnedLeases();
-        this.world = new World(
-                scheduler,
-                network,
-                store,
-                recorder,
-                List.of(
-                        raft,
-                        cache,
-                        new ClockInvariants(
-                                nodes, scheduler, chosenFaults.nodes().maxRatePpm()),
-                        new AuditFindings(recorder.marks()),
-                        new Sightings(recorder.marks()),
-                        returned,
-                        new RaftSightings(recorder.marks())));
+        this.cluster = new SeededCluster(
+                seed,
+                seed,
+                chosenFaults.without(decisions::has),
+                plan.throughCodec(),
+                plan.trace(),
+                parts -> observers(parts, founders, ids.subList(founders.size(), ids.size())));
+        this.world = cluster.world();
+        this.scheduler = world.scheduler();
+        this.recorder = world.recorder();
+        this.nodes = cluster.members();
+        this.faults = cluster.faults();
+        this.raft = observer(RaftInvariants.class);
+        this.cache = observer(CacheInvariants.class);
+        world.store().clockOff(swarm.storeClockOffMillis());
         recorder.trace("", () -> "seed " + plan.seed() + ", " + chosenFaults + ", " + decisions);
-        this.faults = new FaultInjector(
-                chosenFaults.without(decisions::has), world, nodes, clientNodes, returned, seed.split("faults"));
         Pace pace = swarm.pace(planned, plan.durationNanos(), plan.durationNanos() + plan.recoveryNanos());
         List<Workload> clients = plan.workloads().isEmpty()
                 ? swarm.workloads(chosenFaults, decisions.maxClients(), pace)
@@ -121,20 +103,35 @@ final class SimulationRun {
                 all.stream().filter(workload -> decisions.has(workload.name())).toList();
         for (NodeId id : ids) {
             NodeOptions options = plan.nodeOptions().apply(swarm.node(id, founders));
-            nodes.add(new SimulatedNode(options, swarm.log(), world, seed.split(id.value())));
+            SimulatedNode member = cluster.addMember(options, swarm.log());
             if (joiners == 0) {
-                nodes.get(nodes.size() - 1).staysMember();
+                member.staysMember();
             }
         }
         for (int i = 1; i <= plan.clientNodes(); i++) {
-            clientNodes.add(
-                    new SimulatedClient(NodeId.of("c" + i), nodes.get(0).options(), world, seed.split("c" + i)));
+            cluster.addClient(NodeId.of("c" + i));
         }
         runApplications();
     }
 
-    private List<SimulatedHost> hosts() {
-        return Stream.concat(nodes.stream(), clientNodes.stream()).toList();
+    private List<WorldObserver> observers(SeededCluster.Parts parts, List<NodeId> founders, List<NodeId> joiners) {
+        Marks marks = parts.recorder().marks();
+        return List.of(
+                new RaftInvariants(founders, joiners, marks),
+                new CacheInvariants(parts.members()),
+                new ClockInvariants(
+                        parts.members(), parts.scheduler(), chosenFaults.nodes().maxRatePpm()),
+                new AuditFindings(marks),
+                new Sightings(marks),
+                new RaftSightings(marks));
+    }
+
+    private <T> T observer(Class<T> type) {
+        return world.observers().stream()
+                .filter(type::isInstance)
+                .map(type::cast)
+                .findFirst()
+                .orElseThrow();
     }
 
     private void runApplications() {
@@ -145,9 +142,11 @@ final class SimulationRun {
         applications.stream()
                 .map(ApplicationWorkload::lockTimeToLive)
                 .min(Comparator.naturalOrder())
-                .ifPresent(lockTimeToLive -> hosts().forEach(node -> node.application(
-                        process -> applications.forEach(each -> process.start(each.name(), () -> each.run(process))),
-                        lockTimeToLive)));
+                .ifPresent(lockTimeToLive -> cluster.hosts()
+                        .forEach(node -> node.application(
+                                process -> applications.forEach(
+                                        each -> process.start(each.name(), () -> each.run(process))),
+                                lockTimeToLive)));
     }
 
     /**
@@ -158,7 +157,7 @@ final class SimulationRun {
     SimulationReport run() {
         try (world) {
             begin();
-            runFor(plan.durationNanos());
+            cluster.runFor(plan.durationNanos());
             if (replaceLostDisks()) {
                 gather();
                 if (plan.withOutsiders()) {
@@ -189,17 +188,10 @@ final class SimulationRun {
 
     private void begin() {
         faults.start(decisions.faults());
-        SeededRandom starts = seed.split("starts");
-        for (SimulatedHost node : hosts()) {
-            scheduler.after(starts.nextLong(STEP_NANOS), node::start);
-        }
+        cluster.start();
         for (Workload workload : workloads) {
-            workload.start(new ClientSide(world, nodes, clientNodes, seed.split(workload.name())));
+            workload.start(new ClientSide(world, nodes, cluster.clients(), seed.split(workload.name())));
         }
-    }
-
-    private void runFor(long nanos) {
-        scheduler.runUntil(scheduler.nowNanos() + nanos);
     }
 
     /**
@@ -213,19 +205,14 @@ final class SimulationRun {
             return true;
         }
         faults.stop();
-        long end = scheduler.nowNanos() + plan.recoveryNanos();
-        while (!raft.hasReplacedLostDisks() || mostBehind() > CAUGHT_UP_ENTRIES) {
-            if (scheduler.nowNanos() > end) {
-                Violation.check(
-                        raft.hasLostAMajority(),
-                        "G6 a healed group takes in all nodes",
-                        "in force is " + raft.inForce());
-                recorder.marks().reached("a majority of the disks lost");
-                return false;
-            }
-            runFor(STEP_NANOS);
+        if (cluster.runUntil(
+                () -> raft.hasReplacedLostDisks() && mostBehind() <= CAUGHT_UP_ENTRIES, plan.recoveryNanos())) {
+            return true;
         }
-        return true;
+        Violation.check(
+                raft.hasLostAMajority(), "G6 a healed group takes in all nodes", "in force is " + raft.inForce());
+        recorder.marks().reached("a majority of the disks lost");
+        return false;
     }
 
     /** Returns the greatest difference between the applied indexes of two nodes. */
@@ -245,14 +232,10 @@ final class SimulationRun {
         faults.stop();
         membership.get().gather();
         // Earlier requests end first.
-        runFor(MembershipWorkload.CALL_NANOS + 20 * STEP_NANOS);
-        long end = scheduler.nowNanos() + plan.recoveryNanos();
-        while (!membership.get().isGathered()) {
-            if (scheduler.nowNanos() > end) {
-                throw new Violation(
-                        "G6 a healed group takes in all nodes", membership.get().toString());
-            }
-            runFor(STEP_NANOS);
+        cluster.runFor(MembershipWorkload.CALL_NANOS + 20 * SeededCluster.STEP_NANOS);
+        if (!cluster.runUntil(membership.get()::isGathered, plan.recoveryNanos())) {
+            throw new Violation(
+                    "G6 a healed group takes in all nodes", membership.get().toString());
         }
     }
 
@@ -267,7 +250,7 @@ final class SimulationRun {
                 || machines().stream()
                         .noneMatch(machine -> machine.status().group().cluster() != 0)) {
             faults.stop();
-            runFor(FaultDraw.RECOVERY_MILLIS * 1_000_000);
+            cluster.runFor(FaultDraw.RECOVERY_MILLIS * 1_000_000);
         }
         int minority = (nodes.size() - 1) / 2;
         int outside = careful ? Math.min(1, minority) : random.nextInt(minority + 1);
@@ -280,30 +263,21 @@ final class SimulationRun {
             probes.add(probe);
             probe.start();
         }
-        long end = scheduler.nowNanos() + plan.recoveryNanos() / 2;
-        while (!probes.stream().allMatch(CoreProbe::isDone)) {
-            if (scheduler.nowNanos() > end) {
-                throw new Violation(
-                        "G4 a majority serves without the others",
-                        "after " + plan.recoveryNanos() / 2_000_000 + " ms: " + probes);
-            }
-            runFor(STEP_NANOS);
+        if (!cluster.runUntil(() -> probes.stream().allMatch(CoreProbe::isDone), plan.recoveryNanos() / 2)) {
+            throw new Violation(
+                    "G4 a majority serves without the others",
+                    "after " + plan.recoveryNanos() / 2_000_000 + " ms: " + probes);
         }
         recorder.marks().reached("served without the others");
     }
 
     /** Liveness: with everything whole, all clients end, all nodes serve, agree, and have settled, within the bound. */
     private void recover() {
-        long end = scheduler.nowNanos() + plan.recoveryNanos();
-        Optional<String> missing = whatIsMissing();
-        while (missing.isPresent()) {
-            if (scheduler.nowNanos() > end) {
-                throw new Violation(
-                        "G5 a healed cluster serves again",
-                        "after " + plan.recoveryNanos() / 1_000_000 + " ms: " + missing.get());
-            }
-            runFor(STEP_NANOS);
-            missing = whatIsMissing();
+        if (!cluster.runUntil(() -> whatIsMissing().isEmpty(), plan.recoveryNanos())) {
+            throw new Violation(
+                    "G5 a healed cluster serves again",
+                    "after " + plan.recoveryNanos() / 1_000_000 + " ms: "
+                            + whatIsMissing().orElseThrow());
         }
         recorder.marks().reached("healed");
     }

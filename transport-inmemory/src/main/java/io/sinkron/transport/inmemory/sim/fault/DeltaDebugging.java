@@ -1,0 +1,41 @@
+package io.sinkron.transport.inmemory.sim.fault;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Leaves out the events that a failure doesn't need (Zeller and Hildebrandt, "Simplifying and Isolating
+ * Failure-Inducing Input", IEEE TSE 2002).
+ */
+@NullMarked
+public final class DeltaDebugging {
+    private DeltaDebugging() {}
+
+    /**
+     * Tries without halves, then without quarters, and at last without single events, for as long as anything goes.
+     *
+     * @param best returns the events of the smallest failing run so far
+     * @param stillFails tries fewer events; if it returns true, {@code best} has no more than those from then on
+     */
+    public static <T> void minimize(Supplier<List<T>> best, Predicate<List<T>> stillFails) {
+        boolean isSmaller = true;
+        while (isSmaller) {
+            isSmaller = false;
+            for (int size = Math.max(1, best.get().size() / 2); size >= 1; size /= 2) {
+                int from = 0;
+                while (from < best.get().size()) {
+                    List<T> rest = new ArrayList<>(best.get());
+                    rest.subList(from, Math.min(rest.size(), from + size)).clear();
+                    if (stillFails.test(rest)) {
+                        isSmaller = true;
+                    } else {
+                        from += size;
+                    }
+                }
+            }
+        }
+    }
+}
