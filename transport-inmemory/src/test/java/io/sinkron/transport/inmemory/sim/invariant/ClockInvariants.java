@@ -33,6 +33,7 @@ public final class ClockInvariants implements WorldObserver {
     private final Map<NodeId, Double> leased = new HashMap<>();
 
     private double lastStart;
+    private long electedTerm;
     private long term;
     private double termBegan;
     private double leaderSeen;
@@ -81,10 +82,13 @@ public final class ClockInvariants implements WorldObserver {
     @Override
     public void decided(NodeId node, Node machine) {
         NodeStatus status = machine.status();
+        long lease = status.settings().get(Setting.LEASE_MILLIS);
+        if (status.role() == Role.LEADER && status.term() > electedTerm) {
+            elected(status, lease);
+        }
         if (!status.isLeaseValid(status.clockNanos())) {
             return;
         }
-        long lease = status.settings().get(Setting.LEASE_MILLIS);
         if (status.role() == Role.LEADER && status.term() >= term) {
             checkLeader(status, lease);
         } else if (status.term() == term && now() - termBegan > 2 * lease) {
@@ -93,14 +97,19 @@ public final class ClockInvariants implements WorldObserver {
         leased.put(node, now());
     }
 
+    /** A leader sets the cluster's time at its election, also if it never gets a lease. */
+    private void elected(NodeStatus status, long lease) {
+        electedTerm = status.term();
+        // If nodes have restarted since the leader last knew the time, it may have had nobody to ask.
+        if (leased.getOrDefault(status.self(), -1.0) < lastStart + lease) {
+            leastLead = Double.POSITIVE_INFINITY;
+        }
+    }
+
     private void checkLeader(NodeStatus status, long lease) {
         if (status.term() > term) {
             term = status.term();
             termBegan = now();
-            // If nodes have restarted since the leader last knew the time, it may have had nobody to ask.
-            if (leased.getOrDefault(status.self(), -1.0) < lastStart + lease) {
-                leastLead = Double.POSITIVE_INFINITY;
-            }
         }
         leaderSeen = now();
         leaderTime = status.clusterTimeMillis();
