@@ -194,6 +194,22 @@ class FoundingTest {
         assertEquals(0, alone(again, Map.of(self, "10.0.0.1:7401")).deadline());
     }
 
+    /** Founders learn their cluster's id with its first commit, so until then no transport refuses this disk. */
+    @Test
+    void a_disk_of_another_cluster_ignores_the_first_entry_of_a_founding() {
+        Configuration founded = RaftScenario.of(3).elect(1).run(1_000).raft(1).configuration();
+        LogEntry first = new LogEntry(1, 1, 0, LogEntry.Kind.CONFIG, ConfigurationFormat.encode(founded));
+        HardState ofAnother = new HardState(5, Optional.empty(), Server.FOUNDER, founded.cluster() + 1);
+        List<LogEntry> log = List.of(new LogEntry(1, 5, 0, LogEntry.Kind.NOOP, Bytes.EMPTY));
+        Raft other = alone(new LogStore.Recovered(2, ofAnother, Optional.empty(), log), Map.of());
+        other.effects();
+
+        other.receive(NodeId.of("n2"), new RaftMessage.AppendEntries(9, 1, 0, 0, 0, List.of(first)), 0);
+
+        assertEquals(5, other.term());
+        assertEquals(Optional.empty(), other.effects().write());
+    }
+
     private static Raft alone(LogStore.Recovered recovered, Map<NodeId, String> addresses) {
         NodeId self = NodeId.of("n1");
         Configuration founding = Configuration.founding(List.of(self), addresses);
