@@ -2,6 +2,7 @@ package io.sinkron;
 
 import io.sinkron.cache.PartitionPolicy;
 import io.sinkron.common.Arguments;
+import io.sinkron.common.Limits;
 import io.sinkron.machine.cache.CacheOptions;
 import io.sinkron.node.NodeLimits;
 import io.sinkron.spi.Transport;
@@ -23,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public abstract class AbstractClientBuilder<B> {
     private static final int MAX_SERVERS = 64;
-    private static final int MAX_ADDRESS_BYTES = 512;
 
     String cluster = "sinkron";
     NodeId name = NodeId.of("client");
@@ -74,7 +74,7 @@ public abstract class AbstractClientBuilder<B> {
                 .distinct()
                 .toList();
         Arguments.size("servers", all.size(), "addresses", 1, MAX_SERVERS);
-        all.forEach(address -> Arguments.bytes("an address in servers", address, 1, MAX_ADDRESS_BYTES));
+        all.forEach(address -> Arguments.bytes("an address in servers", address, 1, Limits.MAX_ADDRESS_BYTES));
         servers = all;
         return self();
     }

@@ -1,6 +1,7 @@
 package io.sinkron;
 
 import io.sinkron.common.Arguments;
+import io.sinkron.common.Limits;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -17,8 +18,6 @@ import java.util.Optional;
  *     first; 1 to 128 characters
  */
 public record CallOptions(Duration timeout, Optional<String> idempotencyKey) {
-    private static final long MAX_TIMEOUT_MILLIS = 660_000;
-    private static final int MAX_KEY_CHARACTERS = 128;
 
     /** Five seconds, no idempotency key. */
     public static final CallOptions DEFAULT = new CallOptions(Duration.ofSeconds(5), Optional.empty());
@@ -34,9 +33,9 @@ public record CallOptions(Duration timeout, Optional<String> idempotencyKey) {
     public CallOptions {
         Objects.requireNonNull(timeout, "timeout");
         Objects.requireNonNull(idempotencyKey, "idempotencyKey");
-        Arguments.millis("timeout", timeout, 1, MAX_TIMEOUT_MILLIS);
+        Arguments.millis("timeout", timeout, 1, Limits.MAX_CALL_MILLIS);
         idempotencyKey.ifPresent(key -> {
-            Arguments.size("idempotencyKey", key.length(), "characters", 1, MAX_KEY_CHARACTERS);
+            Arguments.size("idempotencyKey", key.length(), "characters", 1, Limits.MAX_IDEMPOTENCY_KEY_CHARACTERS);
             Arguments.text("idempotencyKey", key);
         });
     }

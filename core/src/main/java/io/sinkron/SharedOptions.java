@@ -1,6 +1,7 @@
 package io.sinkron;
 
 import io.sinkron.common.Arguments;
+import io.sinkron.common.Limits;
 import io.sinkron.machine.cache.CacheOptions;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
@@ -10,8 +11,6 @@ import org.jspecify.annotations.NullMarked;
 final class SharedOptions {
     private static final int MAX_CLUSTER_BYTES = 64;
     private static final int CACHE_HEAP_PART = 8;
-    private static final long MIN_TTL_MILLIS = 1_000;
-    private static final long MAX_TTL_MILLIS = 3_600_000;
 
     private SharedOptions() {}
 
@@ -21,7 +20,7 @@ final class SharedOptions {
     }
 
     static Duration lockTimeToLive(Duration time) {
-        Arguments.millis("lockTimeToLive", time, MIN_TTL_MILLIS, MAX_TTL_MILLIS);
+        Arguments.millis("lockTimeToLive", time, Limits.MIN_SESSION_MILLIS, Limits.MAX_SESSION_MILLIS);
         return time;
     }
 

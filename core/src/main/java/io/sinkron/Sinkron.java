@@ -10,6 +10,7 @@ import io.sinkron.cluster.ClusterService;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.NodeStatus.MemberState;
 import io.sinkron.common.Arguments;
+import io.sinkron.common.Limits;
 import io.sinkron.common.Release;
 import io.sinkron.lock.LockLimits;
 import io.sinkron.lock.LockService;
@@ -482,7 +483,6 @@ public final class Sinkron implements AutoCloseable {
         private Duration upgradeDelay = NodeOptions.UPGRADE_DELAY;
 
         private static final Duration MAX_UPGRADE_DELAY = Duration.ofDays(3_650);
-        private static final long MIN_STATE_BUDGET_BYTES = 1 << 20;
         private static final int MAX_METADATA_BYTES = 1_024;
 
         /** A leader says so often within an election timeout that it lives. */
@@ -905,7 +905,7 @@ public final class Sinkron implements AutoCloseable {
          * @throws IllegalArgumentException if it's smaller
          */
         public Builder stateBudget(long bytes) {
-            Arguments.range("stateBudget", bytes, MIN_STATE_BUDGET_BYTES, Long.MAX_VALUE);
+            Arguments.range("stateBudget", bytes, Limits.MIN_STATE_BUDGET_BYTES, Long.MAX_VALUE);
             stateBudgetBytes = bytes;
             return this;
         }

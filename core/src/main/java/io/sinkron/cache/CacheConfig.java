@@ -6,6 +6,7 @@ import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.common.Arguments;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.common.Limits;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -34,7 +35,6 @@ public final class CacheConfig<K, V> {
             new Builder<>("", Codec.sharedBytes(), Codec.sharedBytes()).build();
 
     private static final long MAX_IDLE_MILLIS = MAX_TTL_MILLIS * 2 / 3;
-    private static final long MAX_CALL_MILLIS = 660_000;
     private static final long MIN_STORED_BYTES = 1 << 10;
     private static final long MAX_STORE_CALL_MILLIS = 600_000;
 
@@ -83,13 +83,13 @@ public final class CacheConfig<K, V> {
         timeout = from.get("timeout", Duration.ofSeconds(5));
         checkId("keys", keys.id());
         checkId("values", values.id());
-        Arguments.range("maxEntries", maxEntries, 1, 1 << 30);
+        Arguments.range("maxEntries", maxEntries, 1, Limits.MAX_CACHE_ENTRIES);
         Arguments.range("maxBytes", maxBytes, 64 << 10, Long.MAX_VALUE);
         Arguments.millis("timeToLive", timeToLive, timeToLive.isZero() ? 0 : 1, MAX_TTL_MILLIS);
         Arguments.millis("maxIdle", maxIdle, maxIdle.isZero() ? 0 : 10, MAX_IDLE_MILLIS);
         Arguments.millis("loadTimeout", loadTimeout, 1, MAX_STORE_CALL_MILLIS);
         Arguments.millis("writeTimeout", writeTimeout, 1, MAX_STORE_CALL_MILLIS);
-        Arguments.millis("timeout", timeout, 1, MAX_CALL_MILLIS);
+        Arguments.millis("timeout", timeout, 1, Limits.MAX_CALL_MILLIS);
         maxStoredBytes.ifPresent(bytes -> Arguments.range("maxStoredBytes", bytes, MIN_STORED_BYTES, Long.MAX_VALUE));
         if (!refreshAfter.isZero()) {
             checkRefresh();

@@ -1,6 +1,7 @@
 package io.sinkron.cache;
 
 import io.sinkron.common.Arguments;
+import io.sinkron.common.Limits;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -23,8 +24,6 @@ public record PutOptions(
     /** As the cache has it. */
     public static final PutOptions DEFAULT = new PutOptions(Optional.empty(), Optional.empty(), OptionalLong.empty());
 
-    private static final long MAX_VERSION = 1L << 53;
-
     /**
      * Checks the ranges.
      *
@@ -39,7 +38,7 @@ public record PutOptions(
         Objects.requireNonNull(durability, "durability");
         timeToLive.ifPresent(
                 time -> Arguments.millis("timeToLive", time, time.isZero() ? 0 : 1, CacheConfig.MAX_TTL_MILLIS));
-        ifVersion.ifPresent(version -> Arguments.range("ifVersion", version, 0, MAX_VERSION));
+        ifVersion.ifPresent(version -> Arguments.range("ifVersion", version, 0, Limits.MAX_VERSION));
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.sinkron.cluster;
 
+import io.sinkron.common.Limits;
+
 /**
  * The election timeouts that a group has agreed on, in milliseconds. Immutable.
  *
@@ -16,7 +18,6 @@ package io.sinkron.cluster;
  * @param maxMillis the longest silence after which a voter looks for a new leader, above {@code promisedMillis}
  */
 public record ElectionTimeouts(long promisedMillis, long countedMillis, long maxMillis) {
-    private static final long LONGEST_MILLIS = 3_600_000;
 
     /** Nothing is agreed on: each node uses its own options. */
     public static final ElectionTimeouts NONE = new ElectionTimeouts(0, 0, 0);
@@ -81,6 +82,7 @@ public record ElectionTimeouts(long promisedMillis, long countedMillis, long max
         // planted: settings-01
         long counted = Math.min(minMillis, isHeldByAll ? promisedMillis : countedMillis);
         long promised = Math.max(minMillis, countedMillis);
-        return new ElectionTimeouts(promised, counted, Math.min(LONGEST_MILLIS, promised + maxMillis - minMillis));
+        return new ElectionTimeouts(
+                promised, counted, Math.min(Limits.MAX_ELECTION_MILLIS, promised + maxMillis - minMillis));
     }
 }

@@ -9,10 +9,6 @@ import java.util.Optional;
 
 /** Checks callers' arguments before anything is sent. Each error names the argument, the value and the limit. */
 public final class Arguments {
-    /** The longest name of a lock, queue or key. */
-    public static final int MAX_NAME_BYTES = 512;
-
-    private static final int MAX_OWNER_BYTES = 128;
 
     private Arguments() {}
 
@@ -22,7 +18,7 @@ public final class Arguments {
 
     /** Checks the name of a lock, queue or key. */
     public static void name(String field, String value) {
-        bytes(field, value, 1, MAX_NAME_BYTES);
+        bytes(field, value, 1, Limits.MAX_NAME_BYTES);
     }
 
     /** Checks a queue's name. Braces are not allowed, because Redis keys carry the name in a hash tag. */
@@ -34,11 +30,11 @@ public final class Arguments {
     }
 
     public static void owner(String field, String value) {
-        bytes(field, value, 1, MAX_OWNER_BYTES);
+        bytes(field, value, 1, Limits.MAX_LABEL_BYTES);
     }
 
     public static void label(String field, String value) {
-        bytes(field, value, 0, MAX_OWNER_BYTES);
+        bytes(field, value, 0, Limits.MAX_LABEL_BYTES);
     }
 
     public static void bytes(String field, String value, int min, int max) {

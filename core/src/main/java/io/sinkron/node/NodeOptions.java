@@ -8,6 +8,7 @@ import io.sinkron.cluster.Member;
 import io.sinkron.cluster.Setting;
 import io.sinkron.cluster.Settings;
 import io.sinkron.common.FeatureLevel;
+import io.sinkron.common.Limits;
 import io.sinkron.lock.LockLimits;
 import io.sinkron.machine.cache.CacheOptions;
 import io.sinkron.machine.cluster.LeaseOptions;
@@ -68,24 +69,19 @@ public record NodeOptions(
     /** The default of {@link #upgradeDelayNanos}. */
     public static final Duration UPGRADE_DELAY = Duration.ofHours(1);
 
-    /** The most founders. */
-    public static final int MAX_VOTERS = 7;
-
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     /** The bytes of a message beside the payload that its limit counts: names, ids, epochs. */
     private static final int MESSAGE_OVERHEAD_BYTES = 256 << 10;
-
-    private static final long MAX_ELECTION_MILLIS = 3_600_000;
 
     /** Rejects founders that lack this node, and more founders than allowed. */
     public NodeOptions {
         Objects.requireNonNull(self, "self");
         founders = Collections.unmodifiableSortedMap(new TreeMap<>(founders));
         seeds = Collections.unmodifiableSortedSet(new TreeSet<>(seeds));
-        if (founders.size() > MAX_VOTERS) {
+        if (founders.size() > Configuration.MAX_VOTERS) {
             throw new IllegalArgumentException(
-                    "there are " + founders.size() + " voters, allowed are 1 to " + MAX_VOTERS);
+                    "there are " + founders.size() + " voters, allowed are 1 to " + Configuration.MAX_VOTERS);
         }
         if (!founders.isEmpty() && !founders.containsKey(self)) {
             throw new IllegalArgumentException("this node, " + self + ", is not among the voters " + founders.keySet());
@@ -152,7 +148,7 @@ public record NodeOptions(
 
     private static SortedMap<NodeId, String> founding(List<NodeId> voters) {
         if (voters.isEmpty()) {
-            throw new IllegalArgumentException("there are 0 voters, allowed are 1 to " + MAX_VOTERS);
+            throw new IllegalArgumentException("there are 0 voters, allowed are 1 to " + Configuration.MAX_VOTERS);
         }
         SortedMap<NodeId, String> founders = new TreeMap<>();
         voters.forEach(voter -> founders.put(voter, ""));
@@ -198,7 +194,7 @@ public record NodeOptions(
      */
     public long longestMessageBytes() {
         long batch = Math.max(Math.max(raft.maxBatchBytes(), raft.snapshotChunkBytes()), NodeLimits.BATCH_BYTES);
-        long alone = Math.max(limits.maxCommandBytes(), QueueBrokerOptions.MAX_REQUEST_BYTES);
+        long alone = Math.max(limits.maxCommandBytes(), Limits.MAX_SEND_BYTES);
         return Math.max(batch, alone) + MESSAGE_OVERHEAD_BYTES;
     }
 
@@ -249,7 +245,7 @@ public record NodeOptions(
         // Timeouts in whole milliseconds; the longest must exceed the shortest.
         long electionMin = Math.max(1, raft.electionTimeoutMinNanos() / NANOS_PER_MILLI);
         long electionMax = Math.max(electionMin + 1, raft.electionTimeoutMaxNanos() / NANOS_PER_MILLI);
-        electionMax = Math.min(electionMax, MAX_ELECTION_MILLIS);
+        electionMax = Math.min(electionMax, Limits.MAX_ELECTION_MILLIS);
         return Settings.DEFAULT
                 .with(Setting.LEASE_MILLIS, lease.durationNanos() / NANOS_PER_MILLI)
                 .with(Setting.ELECTION_MIN_MILLIS, Math.min(electionMin, electionMax - 1))

@@ -1,6 +1,7 @@
 package io.sinkron.queue;
 
 import io.sinkron.common.Arguments;
+import io.sinkron.common.Limits;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -72,8 +73,8 @@ public record QueueSettings(
         Objects.requireNonNull(deadLetter, "deadLetter");
         Arguments.range(
                 "visibilityTimeoutMillis", visibilityTimeoutMillis, MIN_VISIBILITY_MILLIS, MAX_VISIBILITY_MILLIS);
-        Arguments.range("maxDeliveries", maxDeliveries, 0, 1_000_000);
-        Arguments.range("maxLength", maxLength, 0, 1_000_000_000);
+        Arguments.range("maxDeliveries", maxDeliveries, 0, Limits.MAX_DELIVERIES);
+        Arguments.range("maxLength", maxLength, 0, Limits.MAX_QUEUE_LENGTH);
         Arguments.range("retentionMillis", retentionMillis, 0, MAX_DELAY_MILLIS);
         Arguments.range(
                 "deduplicationWindowMillis",

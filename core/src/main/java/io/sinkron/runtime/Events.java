@@ -3,6 +3,7 @@ package io.sinkron.runtime;
 import io.sinkron.Subscription;
 import io.sinkron.cluster.ClusterService.PastEvent;
 import io.sinkron.cluster.NodeEvent;
+import io.sinkron.common.Limits;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +21,6 @@ public final class Events {
     private static final Logger LOG = LoggerFactory.getLogger(Events.class);
     private static final int BUFFER = 4_096;
 
-    private static final int MAX_RECENT = 500;
     private static final long RECENT_MILLIS = 15 * 60_000;
 
     private final Platform platform;
@@ -59,7 +59,7 @@ public final class Events {
     private void remember(PastEvent event) {
         synchronized (recent) {
             recent.add(event);
-            while (recent.size() > MAX_RECENT
+            while (recent.size() > Limits.MAX_RECENT_EVENTS
                     || event.atMillis() - recent.getFirst().atMillis() > RECENT_MILLIS) {
                 recent.removeFirst();
             }

@@ -21,6 +21,7 @@ import io.sinkron.cluster.Setting;
 import io.sinkron.cluster.Settings;
 import io.sinkron.cluster.View;
 import io.sinkron.common.Arguments;
+import io.sinkron.common.Limits;
 import io.sinkron.common.Release;
 import io.sinkron.machine.cache.CacheEffect;
 import io.sinkron.machine.cluster.ClusterAnswer;
@@ -54,7 +55,6 @@ public final class Clusters implements ClusterService {
 
     private static final Duration BACKUP_TIMEOUT = Duration.ofMinutes(10);
 
-    private static final int MAX_ADDRESS_BYTES = 512;
     private static final long RETRY_MILLIS = 1_000;
 
     private final Calls calls;
@@ -132,7 +132,7 @@ public final class Clusters implements ClusterService {
     }
 
     private static void checkAddress(String address) {
-        Arguments.bytes("address", address, 0, MAX_ADDRESS_BYTES);
+        Arguments.bytes("address", address, 0, Limits.MAX_ADDRESS_BYTES);
     }
 
     @Override

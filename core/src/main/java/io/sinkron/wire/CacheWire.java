@@ -4,6 +4,7 @@ import io.sinkron.Bytes;
 import io.sinkron.cache.CacheEvent.ChangeKind;
 import io.sinkron.cache.LineState;
 import io.sinkron.common.Command.CommandBody;
+import io.sinkron.common.Limits;
 import io.sinkron.machine.cache.CacheMessage;
 import io.sinkron.machine.cache.CacheMessage.AuditQuery;
 import io.sinkron.machine.cache.CacheMessage.AuditReply;
@@ -86,7 +87,6 @@ public final class CacheWire {
     private static final int FENCED = 2;
     private static final int SWEPT = 3;
 
-    private static final long MAX_VERSION = 1L << 53;
     private static final int MIN_RECENT_BYTES = 12;
     private static final int MIN_OPERATION_BYTES = 3;
     private static final int MIN_ANSWER_BYTES = 2;
@@ -176,7 +176,7 @@ public final class CacheWire {
     private static CacheMessage readSettle(int type, long epoch, Bytes key, WireReader in)
             throws MalformedMessageException {
         long round = natural(in, "round");
-        long version = in.varint("version", 0, MAX_VERSION);
+        long version = in.varint("version", 0, Limits.MAX_VERSION);
         List<Bytes> keys = in.list(1, WireReader::bytes);
         if (!key.isEmpty() || keys.size() > CacheMessage.Settle.MAX_CANDIDATES) {
             throw in.malformed(

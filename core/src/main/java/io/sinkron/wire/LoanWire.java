@@ -4,6 +4,7 @@ import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
+import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheEvent.ChangeKind;
 import io.sinkron.cache.Durability;
 import io.sinkron.cache.LineState;
@@ -257,7 +258,7 @@ final class LoanWire {
         return switch (kind) {
             case KEEP -> new Change.Keep();
             case REMOVE -> new Change.Remove();
-            case REPLACE -> new Change.Replace(in.bytes(), in.varint("ttlMillis", 0, Change.Replace.MAX_TTL_MILLIS));
+            case REPLACE -> new Change.Replace(in.bytes(), in.varint("ttlMillis", 0, CacheConfig.MAX_TTL_MILLIS));
             case NEXT_GENERATION -> new Change.NextGeneration(in.text());
             case TAKE_BACK -> new Change.TakeBack(natural(in), in.fixed64(), in.bool());
             default -> throw in.malformed("no change has the kind " + kind);

@@ -2,6 +2,7 @@ package io.sinkron.wire;
 
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.common.FeatureLevel;
+import io.sinkron.common.Limits;
 import io.sinkron.lock.CycleStep;
 import io.sinkron.lock.DeadlockPolicy;
 import io.sinkron.lock.LastTick;
@@ -720,7 +721,7 @@ public final class LockWire {
                     policy(in),
                     remember(in),
                     terms(in),
-                    (int) in.varint("part", 0, AcquireAll.MAX_LOCKS),
+                    (int) in.varint("part", 0, Limits.MAX_LOCKS_AT_ONCE),
                     order,
                     tickets(in),
                     place ? in.list(7, LockSnapshotWire::follower) : List.of());

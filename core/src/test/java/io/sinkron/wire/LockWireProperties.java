@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.common.Command.CommandId;
+import io.sinkron.common.Limits;
 import io.sinkron.lock.CycleStep;
 import io.sinkron.lock.DeadlockPolicy;
 import io.sinkron.lock.LastTick;
@@ -277,7 +278,7 @@ class LockWireProperties {
                     policy(),
                     remember(),
                     terms(),
-                    random.nextInt(LockCommand.AcquireAll.MAX_LOCKS + 1),
+                    random.nextInt(Limits.MAX_LOCKS_AT_ONCE + 1),
                     order,
                     List.of(new TicketImage(id(), number())),
                     followers);

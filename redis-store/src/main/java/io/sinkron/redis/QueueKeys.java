@@ -1,6 +1,7 @@
 package io.sinkron.redis;
 
 import io.lettuce.core.cluster.SlotHash;
+import io.sinkron.common.Limits;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
@@ -29,8 +30,6 @@ final class QueueKeys {
             "incoming",
             "staged");
 
-    private static final int MAX_NAME_BYTES = 512;
-
     private QueueKeys() {}
 
     /**
@@ -43,9 +42,9 @@ final class QueueKeys {
             throw new IllegalArgumentException("the queue's name has a brace: " + queue);
         }
         int size = queue.getBytes(StandardCharsets.UTF_8).length;
-        if (size < 1 || size > MAX_NAME_BYTES) {
+        if (size < 1 || size > Limits.MAX_NAME_BYTES) {
             throw new IllegalArgumentException(
-                    "the queue's name has " + size + " bytes, allowed are 1 to " + MAX_NAME_BYTES);
+                    "the queue's name has " + size + " bytes, allowed are 1 to " + Limits.MAX_NAME_BYTES);
         }
         return meta(prefix, queue);
     }

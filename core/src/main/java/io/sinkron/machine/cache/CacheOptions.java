@@ -3,6 +3,7 @@ package io.sinkron.machine.cache;
 import static io.sinkron.common.Arguments.range;
 
 import io.sinkron.cache.PartitionPolicy;
+import io.sinkron.common.Limits;
 import java.util.Objects;
 import java.util.function.Consumer;
 
@@ -80,7 +81,7 @@ public record CacheOptions(
 
     /** Rejects values out of range. */
     public CacheOptions {
-        range("maxEntries", maxEntries, 1, 1 << 30);
+        range("maxEntries", maxEntries, 1, Limits.MAX_CACHE_ENTRIES);
         range("maxBytes", maxBytes, 64 << 10, Long.MAX_VALUE);
         range("maxEvictingPercent", maxEvictingPercent, 1, 100);
         range("maxFilterEntries", maxFilterEntries, 0, 1 << 30);

@@ -2,8 +2,10 @@ package io.sinkron.machine.cache;
 
 import io.sinkron.Answer;
 import io.sinkron.Bytes;
+import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.Durability;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.common.Limits;
 import io.sinkron.spi.MemoryOp;
 import io.sinkron.spi.MemoryValue;
 import java.util.Objects;
@@ -256,8 +258,6 @@ public sealed interface CacheRequest {
         /** The most regions a node has. */
         public static final int MAX_REGIONS = 1_024;
 
-        private static final int MAX_ENTRIES = 1 << 30;
-
         /**
          * Checks all values.
          *
@@ -266,8 +266,9 @@ public sealed interface CacheRequest {
         public CacheRegion {
             Objects.requireNonNull(name, "name");
             CacheKeys.nameBytes(name);
-            if (maxEntries < 1 || maxEntries > MAX_ENTRIES) {
-                throw new IllegalArgumentException("maxEntries is " + maxEntries + ", allowed are 1 to " + MAX_ENTRIES);
+            if (maxEntries < 1 || maxEntries > Limits.MAX_CACHE_ENTRIES) {
+                throw new IllegalArgumentException(
+                        "maxEntries is " + maxEntries + ", allowed are 1 to " + Limits.MAX_CACHE_ENTRIES);
             }
             if (maxBytes < 1) {
                 throw new IllegalArgumentException("maxBytes is " + maxBytes + ", at least 1 is allowed");
@@ -354,15 +355,13 @@ public sealed interface CacheRequest {
              *     one would have
              */
             record Replace(Bytes value, long ttlMillis) implements Change {
-                /** The longest time to live: 30 days. */
-                public static final long MAX_TTL_MILLIS = 2_592_000_000L;
 
-                /** Rejects a missing value, a negative time, and one of more than {@link #MAX_TTL_MILLIS}. */
+                /** Rejects a missing value, a negative time, and one of more than {@link CacheConfig#MAX_TTL_MILLIS}. */
                 public Replace {
                     Objects.requireNonNull(value, "value");
-                    if (ttlMillis < 0 || ttlMillis > MAX_TTL_MILLIS) {
-                        throw new IllegalArgumentException(
-                                "a time to live of " + ttlMillis + " ms, at most " + MAX_TTL_MILLIS + " are allowed");
+                    if (ttlMillis < 0 || ttlMillis > CacheConfig.MAX_TTL_MILLIS) {
+                        throw new IllegalArgumentException("a time to live of " + ttlMillis + " ms, at most "
+                                + CacheConfig.MAX_TTL_MILLIS + " are allowed");
                     }
                 }
             }

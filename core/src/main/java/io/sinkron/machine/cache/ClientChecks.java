@@ -3,6 +3,7 @@ package io.sinkron.machine.cache;
 import io.sinkron.Bytes;
 import io.sinkron.Refusal;
 import io.sinkron.Refusal.BadRequest;
+import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.Durability;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.common.FeatureLevel;
@@ -169,9 +170,8 @@ final class ClientChecks {
     }
 
     private static @Nullable BadRequest millis(long millis) {
-        return millis >= 0 && millis <= Change.Replace.MAX_TTL_MILLIS
+        return millis >= 0 && millis <= CacheConfig.MAX_TTL_MILLIS
                 ? null
-                : new BadRequest(
-                        "timeToLive", "the time is " + millis + " ms, at most " + Change.Replace.MAX_TTL_MILLIS);
+                : new BadRequest("timeToLive", "the time is " + millis + " ms, at most " + CacheConfig.MAX_TTL_MILLIS);
     }
 }

@@ -8,6 +8,7 @@ import io.sinkron.cluster.MembershipChange;
 import io.sinkron.common.Arguments;
 import io.sinkron.common.Command.CommandBody;
 import io.sinkron.common.Command.CommandId;
+import io.sinkron.common.Limits;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockOwner;
 import io.sinkron.lock.LockRequest;
@@ -26,8 +27,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class ClientRules {
-    private static final long MIN_TTL_MILLIS = 1_000;
-    private static final long MAX_TTL_MILLIS = 3_600_000;
     private static final int MAX_LISTED_QUEUES = 10_001;
 
     /** An idempotency key has 128 characters. */
@@ -63,14 +62,14 @@ public final class ClientRules {
         } else if (request instanceof ClientRequest.ReadLocks read) {
             checkRead(read.read());
         } else if (request instanceof ClientRequest.ListQueues list) {
-            Arguments.bytes("after", list.after(), 0, Arguments.MAX_NAME_BYTES);
+            Arguments.bytes("after", list.after(), 0, Limits.MAX_NAME_BYTES);
             Arguments.range("limit", list.limit(), 1, MAX_LISTED_QUEUES);
         } else if (request instanceof ClientRequest.Reconfigure reconfigure) {
             MembershipChange change = reconfigure.change();
             Arguments.size("removed", change.removed().size(), "nodes", 0, Configuration.MAX_MEMBERS);
             for (Map<NodeId, String> nodes : List.of(change.voters(), change.learners())) {
                 Arguments.size("the change", nodes.size(), "nodes", 0, Configuration.MAX_MEMBERS);
-                nodes.values().forEach(address -> Arguments.bytes("address", address, 0, Arguments.MAX_NAME_BYTES));
+                nodes.values().forEach(address -> Arguments.bytes("address", address, 0, Limits.MAX_NAME_BYTES));
             }
         }
         request.operation().ifPresent(ClientRules::check);
@@ -91,8 +90,8 @@ public final class ClientRules {
     }
 
     private static void checkPage(String prefix, String after) {
-        Arguments.bytes("prefix", prefix, 0, Arguments.MAX_NAME_BYTES);
-        Arguments.bytes("after", after, 0, Arguments.MAX_NAME_BYTES);
+        Arguments.bytes("prefix", prefix, 0, Limits.MAX_NAME_BYTES);
+        Arguments.bytes("after", after, 0, Limits.MAX_NAME_BYTES);
     }
 
     /** {@link RequestRules} has the rest. */
@@ -116,7 +115,7 @@ public final class ClientRules {
             checkOwn(id, cancel.acquire());
         } else if (command instanceof LockCommand.AcquireAll all) {
             checkAcquire(all.owner(), all.waitMillis(), all.label(), all.remember());
-            Arguments.range("locks", all.locks().size(), 1, LockCommand.AcquireAll.MAX_LOCKS);
+            Arguments.range("locks", all.locks().size(), 1, Limits.MAX_LOCKS_AT_ONCE);
             all.locks().forEach(wanted -> Arguments.name("name", wanted.lock()));
         } else if (command instanceof LockCommand.Release release) {
             checkOwner(release.owner(), release.remember());
@@ -126,7 +125,7 @@ public final class ClientRules {
             Arguments.name("name", downgrade.lock());
         } else if (command instanceof LockCommand.OpenSession open) {
             Arguments.name("session", open.session());
-            Arguments.range("timeToLive", open.ttlMillis(), MIN_TTL_MILLIS, MAX_TTL_MILLIS);
+            Arguments.range("timeToLive", open.ttlMillis(), Limits.MIN_SESSION_MILLIS, Limits.MAX_SESSION_MILLIS);
             Arguments.label("label", open.label());
             if (!open.node().equals(id.origin())) {
                 throw Arguments.bad("node", "a client opens no session for " + open.node());
@@ -182,7 +181,7 @@ public final class ClientRules {
     }
 
     private static void session(String session) {
-        Arguments.bytes("session", session, 0, Arguments.MAX_NAME_BYTES);
+        Arguments.bytes("session", session, 0, Limits.MAX_NAME_BYTES);
     }
 
     private static BadRequestException notForClients(Object what) {

@@ -4,6 +4,7 @@ import io.sinkron.Answer;
 import io.sinkron.NodeId;
 import io.sinkron.common.Command.CommandBody;
 import io.sinkron.common.Command.CommandId;
+import io.sinkron.common.Limits;
 import io.sinkron.lock.DeadlockPolicy;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockOwner;
@@ -125,7 +126,7 @@ public sealed interface LockCommand extends CommandBody {
      * Takes several locks in one step, or queues for all of them: none is held before all are. Answered with
      * {@link io.sinkron.machine.lock.LockAnswer.GrantedAll}.
      *
-     * @param locks 1 to {@link #MAX_LOCKS} locks, each named once
+     * @param locks 1 to {@link Limits#MAX_LOCKS_AT_ONCE} locks, each named once
      */
     record AcquireAll(
             LockOwner owner,
@@ -135,8 +136,6 @@ public sealed interface LockCommand extends CommandBody {
             DeadlockPolicy onDeadlock,
             Optional<Remember> remember)
             implements LockCommand {
-        /** The most locks that are taken in one step. */
-        public static final int MAX_LOCKS = 1_000;
 
         /** Takes an immutable copy. */
         public AcquireAll {

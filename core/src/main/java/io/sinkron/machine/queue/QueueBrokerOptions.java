@@ -24,8 +24,6 @@ public record QueueBrokerOptions(
         int maxStoreCalls,
         int maxBatchOperations,
         int maxBatchBytes) {
-    /** The longest request of a client, 6 MiB: it fits into a command of the log and into a message between nodes. */
-    public static final int MAX_REQUEST_BYTES = 6 << 20;
 
     /** The defaults in the description of the parameters. */
     public static final QueueBrokerOptions DEFAULT =

@@ -6,6 +6,7 @@ import static io.sinkron.queue.MessageState.READY;
 
 import io.sinkron.Bytes;
 import io.sinkron.common.HeapSize;
+import io.sinkron.common.Limits;
 import io.sinkron.common.MessageBytes;
 import io.sinkron.machine.image.ImageList;
 import io.sinkron.machine.image.ImageList.ImageElement;
@@ -436,8 +437,6 @@ final class QueueContents {
         /** The expiry time of a message that never expires. */
         static final long NEVER = Long.MAX_VALUE;
 
-        private static final int MAX_PRIORITY = 9;
-
         /** The message, its index entries, and the receipt of a delivery, so that a delivery needs no more heap. */
         private static final int OVERHEAD_BYTES = 340;
 
@@ -506,8 +505,9 @@ final class QueueContents {
 
         /** Returns a message with this place, to search the messages of a state. */
         static StoredMessage at(MessageState state, Place place) {
-            int priority =
-                    state == MessageState.READY ? MAX_PRIORITY - (int) Math.min(MAX_PRIORITY + 1, place.rank()) : 0;
+            int priority = state == MessageState.READY
+                    ? Limits.MAX_PRIORITY - (int) Math.min(Limits.MAX_PRIORITY + 1, place.rank())
+                    : 0;
             StoredMessage probe = new StoredMessage(
                     "", place.sequence(), Bytes.EMPTY, Map.of(), priority, Optional.empty(), 0, NEVER);
             probe.dueMillis = place.rank();
@@ -516,7 +516,7 @@ final class QueueContents {
 
         /** Returns its place among the messages of its state. */
         Place place() {
-            return new Place(state == MessageState.READY ? MAX_PRIORITY - priority : dueMillis, sequence);
+            return new Place(state == MessageState.READY ? Limits.MAX_PRIORITY - priority : dueMillis, sequence);
         }
 
         long countedBytes() {

@@ -4,6 +4,7 @@ import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.Refusal;
 import io.sinkron.common.Arguments;
+import io.sinkron.common.Limits;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
@@ -15,17 +16,6 @@ import java.util.Optional;
 
 /** Checks requests, and tells whether they are repeatable and how long they are. Pure. */
 public final class RequestRules {
-    static final int MAX_NAME_BYTES = 512;
-    static final int MAX_MESSAGES = 1_000;
-    static final int MAX_RECEIPTS = 1_000;
-    static final long MAX_WAIT_MILLIS = 30_000;
-    static final int MAX_HEADERS = 32;
-    static final int MAX_HEADER_NAME_BYTES = 128;
-    static final int MAX_HEADER_VALUE_BYTES = 1_024;
-    static final int MAX_ID_BYTES = 128;
-    static final int MAX_REASON_BYTES = 1_024;
-
-    private static final int MAX_REQUEST_BYTES = QueueBrokerOptions.MAX_REQUEST_BYTES;
 
     private static final int OVERHEAD_BYTES = 64;
 
@@ -35,9 +25,11 @@ public final class RequestRules {
     public static Refusal check(String queue, QueueRequest request) {
         Refusal refusal = name("queue", queue);
         if (refusal == null && request instanceof QueueRequest.Dequeue dequeue) {
-            refusal = range("max", dequeue.max(), 1, MAX_MESSAGES);
-            refusal = refusal != null ? refusal : range("waitMillis", dequeue.waitMillis(), 0, MAX_WAIT_MILLIS);
-            refusal = refusal != null ? refusal : size("session", dequeue.consumer(), 0, MAX_NAME_BYTES);
+            refusal = range("max", dequeue.max(), 1, Limits.MAX_MESSAGES);
+            refusal = refusal != null
+                    ? refusal
+                    : range("waitMillis", dequeue.waitMillis(), 0, Limits.MAX_RECEIVE_WAIT_MILLIS);
+            refusal = refusal != null ? refusal : size("session", dequeue.consumer(), 0, Limits.MAX_NAME_BYTES);
             return refusal != null || dequeue.visibilityMillis() == 0
                     ? refusal
                     : visibility(dequeue.visibilityMillis());
@@ -50,7 +42,7 @@ public final class RequestRules {
     private static Refusal name(String field, String name) {
         return name.indexOf('{') >= 0 || name.indexOf('}') >= 0
                 ? bad(field, "'" + name + "' has a brace")
-                : size(field, name, 1, MAX_NAME_BYTES);
+                : size(field, name, 1, Limits.MAX_NAME_BYTES);
     }
 
     private static Refusal size(String field, String text, int min, int max) {
@@ -84,7 +76,7 @@ public final class RequestRules {
             return receipts(ack.receipts());
         } else if (op instanceof QueueOp.Nack nack) {
             Refusal refusal = receipts(nack.receipts());
-            refusal = refusal != null ? refusal : length("reason", nack.reason(), 0, MAX_REASON_BYTES);
+            refusal = refusal != null ? refusal : length("reason", nack.reason(), 0, Limits.MAX_REASON_BYTES);
             return refusal != null
                     ? refusal
                     : range(
@@ -96,9 +88,9 @@ public final class RequestRules {
             Refusal refusal = receipts(extend.receipts());
             return refusal != null ? refusal : visibility(extend.visibilityMillis());
         } else if (op instanceof QueueOp.Peek peek) {
-            return range("limit", peek.limit(), 1, MAX_MESSAGES);
+            return range("limit", peek.limit(), 1, Limits.MAX_MESSAGES);
         } else if (op instanceof QueueOp.Reschedule reschedule) {
-            Refusal refusal = size("id", reschedule.id(), 1, MAX_ID_BYTES);
+            Refusal refusal = size("id", reschedule.id(), 1, Limits.MAX_ID_BYTES);
             return refusal != null
                     ? refusal
                     : range(
@@ -127,7 +119,7 @@ public final class RequestRules {
     }
 
     private static Refusal check(QueueOp.Enqueue enqueue) {
-        Refusal refusal = elements("messages", enqueue.messages().size(), 1, MAX_MESSAGES);
+        Refusal refusal = elements("messages", enqueue.messages().size(), 1, Limits.MAX_MESSAGES);
         long bytes = 0;
         for (int i = 0; refusal == null && i < enqueue.messages().size(); i++) {
             NewMessage message = enqueue.messages().get(i);
@@ -137,29 +129,31 @@ public final class RequestRules {
                 bytes += utf8Length(header.getKey()) + utf8Length(header.getValue());
             }
         }
-        return refusal != null || bytes <= MAX_REQUEST_BYTES
+        return refusal != null || bytes <= Limits.MAX_SEND_BYTES
                 ? refusal
                 : bad(
                         "messages",
-                        "have " + bytes + " bytes together, headers included, allowed are 0 to " + MAX_REQUEST_BYTES);
+                        "have " + bytes + " bytes together, headers included, allowed are 0 to "
+                                + Limits.MAX_SEND_BYTES);
     }
 
     private static Refusal check(String path, NewMessage message) {
         Refusal refusal = null;
         if (message.dedupId().isPresent()) {
-            refusal = size(path + ".deduplicationId", message.dedupId().get(), 1, MAX_ID_BYTES);
+            refusal = size(path + ".deduplicationId", message.dedupId().get(), 1, Limits.MAX_ID_BYTES);
         }
         if (refusal == null && message.group().isPresent()) {
-            refusal = size(path + ".group", message.group().get(), 1, MAX_ID_BYTES);
+            refusal = size(path + ".group", message.group().get(), 1, Limits.MAX_ID_BYTES);
         }
         if (refusal == null && !message.headers().isEmpty()) {
-            refusal = elements(path + ".headers", message.headers().size(), 0, MAX_HEADERS);
+            refusal = elements(path + ".headers", message.headers().size(), 0, Limits.MAX_HEADERS);
             for (Map.Entry<String, String> header : message.headers().entrySet()) {
                 if (refusal == null) {
-                    refusal = size(path + ".headers: a name", header.getKey(), 1, MAX_HEADER_NAME_BYTES);
+                    refusal = size(path + ".headers: a name", header.getKey(), 1, Limits.MAX_HEADER_NAME_BYTES);
                 }
                 if (refusal == null) {
-                    refusal = size(path + ".headers." + header.getKey(), header.getValue(), 0, MAX_HEADER_VALUE_BYTES);
+                    refusal = size(
+                            path + ".headers." + header.getKey(), header.getValue(), 0, Limits.MAX_HEADER_VALUE_BYTES);
                 }
             }
         }
@@ -178,9 +172,9 @@ public final class RequestRules {
 
     /** Whether a message that has so many headers can take this one, too. */
     public static boolean fitsAsHeader(int present, String name, String value) {
-        return present < MAX_HEADERS
-                && size("name", name, 1, MAX_HEADER_NAME_BYTES) == null
-                && size("value", value, 0, MAX_HEADER_VALUE_BYTES) == null;
+        return present < Limits.MAX_HEADERS
+                && size("name", name, 1, Limits.MAX_HEADER_NAME_BYTES) == null
+                && size("value", value, 0, Limits.MAX_HEADER_VALUE_BYTES) == null;
     }
 
     private static Refusal texts(String field, List<String> texts, int max) {
@@ -191,13 +185,13 @@ public final class RequestRules {
                     .orElse(null);
         }
         long bytes = sizeBytes(texts);
-        return refusal != null || bytes <= MAX_REQUEST_BYTES
+        return refusal != null || bytes <= Limits.MAX_SEND_BYTES
                 ? refusal
-                : bad(field, "have " + bytes + " bytes together, allowed are 0 to " + MAX_REQUEST_BYTES);
+                : bad(field, "have " + bytes + " bytes together, allowed are 0 to " + Limits.MAX_SEND_BYTES);
     }
 
     private static Refusal receipts(List<String> receipts) {
-        return texts("receipts", receipts, MAX_RECEIPTS);
+        return texts("receipts", receipts, Limits.MAX_MESSAGES);
     }
 
     private static Refusal visibility(long millis) {

@@ -19,6 +19,7 @@ import io.sinkron.cache.PutOptions;
 import io.sinkron.cache.ReadMode;
 import io.sinkron.cache.VersionMismatchException;
 import io.sinkron.common.Arguments;
+import io.sinkron.common.Limits;
 import io.sinkron.machine.cache.CacheAnswer.States;
 import io.sinkron.machine.cache.CacheOptions;
 import io.sinkron.machine.cache.CacheRequest;
@@ -50,7 +51,6 @@ import java.util.function.Supplier;
 
 /** A cache at this node, with a name or without one. Delegates each operation to the classes that read, write and load. */
 final class TypedCache<K, V> implements CoherentCache<K, V> {
-    private static final long MAX_VERSION = 1L << 53;
 
     /** How long the founding may take until it is left to the first call. */
     private static final Duration OPENING = Duration.ofMinutes(1);
@@ -197,7 +197,7 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
     public CompletableFuture<OptionalLong> replaceIfVersionAsync(
             K key, long version, V value, PutOptions how, CallOptions options) {
         return call(options, call -> {
-            Arguments.range("version", version, 1, MAX_VERSION);
+            Arguments.range("version", version, 1, Limits.MAX_VERSION);
             return writes.put(call, key, value, version, how).handle((written, error) -> {
                 if (error == null) {
                     return () -> OptionalLong.of(written.get());
@@ -218,7 +218,7 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
     @Override
     public CompletableFuture<Boolean> removeIfVersionAsync(K key, long version, CallOptions options) {
         return call(options, call -> {
-            Arguments.range("version", version, 1, MAX_VERSION);
+            Arguments.range("version", version, 1, Limits.MAX_VERSION);
             return writes.remove(call, key, version);
         });
     }

@@ -4,6 +4,7 @@ import io.sinkron.Answer;
 import io.sinkron.CallOptions;
 import io.sinkron.common.Arguments;
 import io.sinkron.common.Command.CommandBody;
+import io.sinkron.common.Limits;
 import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.DeadlockPolicy;
 import io.sinkron.lock.LockMode;
@@ -33,8 +34,6 @@ import java.util.function.Function;
 
 /** Takes locks in sessions that clients of this process name by their ids. Thread-safe. */
 final class ClientLocks implements ClientSessions {
-    private static final long MIN_TTL_MILLIS = 1_000;
-    private static final long MAX_TTL_MILLIS = 3_600_000;
     private static final int SESSION_ID_BYTES = 16;
 
     private final Calls calls;
@@ -52,7 +51,7 @@ final class ClientLocks implements ClientSessions {
 
     private static LockCommand.OpenSession openCommand(Calls calls, String id, Duration timeToLive, String label) {
         Arguments.name("session", id);
-        long millis = Arguments.millis("timeToLive", timeToLive, MIN_TTL_MILLIS, MAX_TTL_MILLIS);
+        long millis = Arguments.millis("timeToLive", timeToLive, Limits.MIN_SESSION_MILLIS, Limits.MAX_SESSION_MILLIS);
         Arguments.label("label", label);
         return new LockCommand.OpenSession(
                 id, millis, label, calls.port().status().self());

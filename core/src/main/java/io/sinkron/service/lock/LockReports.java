@@ -3,6 +3,7 @@ package io.sinkron.service.lock;
 import io.sinkron.Answer;
 import io.sinkron.CallOptions;
 import io.sinkron.common.Arguments;
+import io.sinkron.common.Limits;
 import io.sinkron.lock.LastTick;
 import io.sinkron.lock.LockAdministration;
 import io.sinkron.lock.LockGraph;
@@ -31,7 +32,6 @@ import org.jspecify.annotations.NullMarked;
 /** Reads the replicated lock table for administrators, and releases locks for them. Thread-safe. */
 @NullMarked
 final class LockReports implements LockAdministration {
-    private static final int MAX_PAGE = 1_000;
 
     private final Calls calls;
 
@@ -75,9 +75,9 @@ final class LockReports implements LockAdministration {
     }
 
     private static void checkPage(String prefix, String after, int limit) {
-        Arguments.bytes("prefix", prefix, 0, Arguments.MAX_NAME_BYTES);
-        Arguments.bytes("after", after, 0, Arguments.MAX_NAME_BYTES);
-        Arguments.range("limit", limit, 1, MAX_PAGE);
+        Arguments.bytes("prefix", prefix, 0, Limits.MAX_NAME_BYTES);
+        Arguments.bytes("after", after, 0, Limits.MAX_NAME_BYTES);
+        Arguments.range("limit", limit, 1, Limits.MAX_PAGE);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.sinkron.service.lock;
 
 import io.sinkron.CallOptions;
 import io.sinkron.common.Arguments;
+import io.sinkron.common.Limits;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockOwner;
 import io.sinkron.lock.LockRequest;
@@ -61,7 +62,7 @@ record Wanted(
 
     /** @param field names the list in a refusal */
     static Wanted all(String field, List<LockRequest> requests) {
-        Arguments.range(field, requests.size(), 1, LockCommand.AcquireAll.MAX_LOCKS);
+        Arguments.range(field, requests.size(), 1, Limits.MAX_LOCKS_AT_ONCE);
         return checked(List.copyOf(requests), true, 0, LockRequest.MAX_WAIT);
     }
 

@@ -1,8 +1,8 @@
 package io.sinkron.service.queue;
 
 import io.sinkron.Bytes;
-import io.sinkron.common.Arguments;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.common.Limits;
 import io.sinkron.common.XxHash64;
 import org.jspecify.annotations.NullMarked;
 
@@ -16,7 +16,7 @@ final class OwnNames {
     /** Returns the name of a lock. It ends with the queue's name, or with its hash if that is too long. */
     static String lock(String purpose, String queue) {
         String start = PREFIX + purpose + ":";
-        return start + (Bytes.utf8(start + queue).size() <= Arguments.MAX_NAME_BYTES ? queue : hash(queue));
+        return start + (Bytes.utf8(start + queue).size() <= Limits.MAX_NAME_BYTES ? queue : hash(queue));
     }
 
     /** Returns the line in the unnamed cache that has the last message of a key. */

@@ -7,6 +7,7 @@ import io.sinkron.Refusal;
 import io.sinkron.cluster.NodeStatus.MemberState;
 import io.sinkron.cluster.Ring;
 import io.sinkron.common.Arguments;
+import io.sinkron.common.Limits;
 import io.sinkron.machine.queue.QueueReply.Description;
 import io.sinkron.machine.queue.QueueReply.QueueList;
 import io.sinkron.machine.queue.QueueRequest;
@@ -54,14 +55,11 @@ import java.util.function.UnaryOperator;
 
 /** The queue service: hands requests to this node's broker, which checks them and finds the owner. */
 public final class Queues implements QueueService, ClientQueues {
-    private static final long MAX_WAIT_MILLIS = 30_000;
-    private static final int MAX_QUEUES = 10_000;
 
     /** So that a list of 10 000 queues with ordinary names is one page, and one of very long names several: 4 MiB. */
     private static final long MAX_LIST_BYTES = 4 << 20;
 
     private static final int QUEUE_BYTES = 300;
-    private static final int MAX_REASON_BYTES = 1_024;
     private static final int NONCE_BYTES = 16;
     private static final long RETRY_MILLIS = 200;
 
@@ -228,7 +226,7 @@ public final class Queues implements QueueService, ClientQueues {
             Function<Delivery, D> conversion,
             Function<D, String> receipts) {
         return Calls.checked(() -> {
-            long waitMillis = Arguments.millis("maxWait", wait, 0, MAX_WAIT_MILLIS);
+            long waitMillis = Arguments.millis("maxWait", wait, 0, Limits.MAX_RECEIVE_WAIT_MILLIS);
             long visibilityMillis = visibility.isZero() ? 0 : visibilityMillis(visibility);
             QueueRequest request =
                     new QueueRequest.Dequeue(max, waitMillis, visibilityMillis, session, Kind.SUSPECTS_ALONE);
@@ -352,7 +350,7 @@ public final class Queues implements QueueService, ClientQueues {
 
     /** Returns as many whole characters of a reason as fit into a header. Unpaired surrogates become question marks. */
     static String cut(String reason) {
-        ByteBuffer bytes = ByteBuffer.allocate(MAX_REASON_BYTES);
+        ByteBuffer bytes = ByteBuffer.allocate(Limits.MAX_REASON_BYTES);
         StandardCharsets.UTF_8
                 .newEncoder()
                 .onMalformedInput(CodingErrorAction.REPLACE)
@@ -372,8 +370,8 @@ public final class Queues implements QueueService, ClientQueues {
     @Override
     public CompletableFuture<QueuePage> queuesAsync(String after, int limit, CallOptions options) {
         return Calls.checked(() -> {
-            Arguments.bytes("after", after, 0, Arguments.MAX_NAME_BYTES);
-            Arguments.range("limit", limit, 1, MAX_QUEUES);
+            Arguments.bytes("after", after, 0, Limits.MAX_NAME_BYTES);
+            Arguments.range("limit", limit, 1, Limits.MAX_LISTED_QUEUES);
             return calls.call(
                             (id, deadline) -> new Call.ListQueues(id, deadline, after, limit + 1),
                             options,

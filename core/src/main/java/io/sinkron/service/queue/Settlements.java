@@ -3,6 +3,7 @@ package io.sinkron.service.queue;
 import io.sinkron.BadRequestException;
 import io.sinkron.IndeterminateException;
 import io.sinkron.SinkronException;
+import io.sinkron.common.Limits;
 import io.sinkron.machine.queue.QueueTable;
 import io.sinkron.queue.ClientQueues.Settled;
 import io.sinkron.queue.ConsumerOptions;
@@ -26,7 +27,6 @@ import org.slf4j.LoggerFactory;
 final class Settlements {
     private static final Logger LOG = LoggerFactory.getLogger(Settlements.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final int MAX_BATCH = 1_000;
     private static final String STALE = "the delivery had ended, by a timeout, a purge or the end of the session";
 
     private final Platform platform;
@@ -60,7 +60,7 @@ final class Settlements {
 
     /** Whether so many deliveries wait for the queue that the subscription should receive no more. */
     synchronized boolean isBehind() {
-        return openCount >= MAX_BATCH || openBytes > 2 * PrefetchWindow.MAX_BYTES;
+        return openCount >= Limits.MAX_MESSAGES || openBytes > 2 * PrefetchWindow.MAX_BYTES;
     }
 
     /** Adds a handled message to the next {@link #acknowledge}. */
@@ -88,7 +88,7 @@ final class Settlements {
                 return;
             }
             isAcknowledging = true;
-            List<HeldMessage<?>> first = handled.subList(0, Math.min(MAX_BATCH, handled.size()));
+            List<HeldMessage<?>> first = handled.subList(0, Math.min(Limits.MAX_MESSAGES, handled.size()));
             batch = List.copyOf(first);
             first.clear();
             blocksAGroup &= !handled.isEmpty();

@@ -4,6 +4,7 @@ import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.common.Arguments;
+import io.sinkron.common.Limits;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.queue.ConsumerOptions;
@@ -32,7 +33,6 @@ import java.util.function.UnaryOperator;
 
 /** A queue with a codec, over the queue service. Thread-safe. */
 public final class TypedQueue<T> implements MessageQueue<T> {
-    private static final int MAX_KEY_BYTES = 128;
 
     private final String name;
     private final Codec<T> codec;
@@ -92,7 +92,7 @@ public final class TypedQueue<T> implements MessageQueue<T> {
     private CompletableFuture<String> sendLatest(
             ObservedSend send, String key, T value, Duration quiet, CallOptions options) {
         return Calls.checked(() -> {
-            Arguments.bytes("key", key, 1, MAX_KEY_BYTES);
+            Arguments.bytes("key", key, 1, Limits.MAX_ID_BYTES);
             Arguments.millis("quiet", quiet, 0, QueueSettings.MAX_DELAY_MILLIS);
             Message<T> message = Message.of(value).group(key).delay(quiet);
             return new LatestSend(

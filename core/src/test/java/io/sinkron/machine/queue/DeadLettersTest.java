@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
 import io.sinkron.Refusal;
+import io.sinkron.common.Limits;
 import io.sinkron.queue.MessageState;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.NewMessage;
@@ -259,7 +260,7 @@ class DeadLettersTest extends BrokerScenario {
     @Test
     void aMessageWithTheMostHeadersAllowedCanBecomeADeadLetter() {
         Map<String, String> headers = new HashMap<>();
-        for (int i = 0; i < RequestRules.MAX_HEADERS; i++) {
+        for (int i = 0; i < Limits.MAX_HEADERS; i++) {
             headers.put("h" + i, "v");
         }
         configure("jobs", 1, "dlq", 0);
@@ -268,6 +269,6 @@ class DeadLettersTest extends BrokerScenario {
         assertInstanceOf(QueueAnswer.Enqueued.class, cluster.await(other, "jobs", operate(enqueue)));
         failAll("jobs");
         Delivery dead = deliveries(cluster.await(other, "dlq", dequeue(1, 0))).get(0);
-        assertEquals(RequestRules.MAX_HEADERS + 2, dead.headers().size());
+        assertEquals(Limits.MAX_HEADERS + 2, dead.headers().size());
     }
 }

@@ -1,6 +1,7 @@
 package io.sinkron.spring;
 
 import io.sinkron.Bytes;
+import io.sinkron.common.Limits;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.QueueSettings;
 import java.time.Duration;
@@ -12,7 +13,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class MessageLimits {
-    private static final int MAX_BYTES = 6 << 20;
 
     private MessageLimits() {}
 
@@ -29,7 +29,7 @@ final class MessageLimits {
             bytes += bytes("a header's name", header.getKey(), 1, 128);
             bytes += bytes("the header " + header.getKey(), header.getValue(), 0, 1_024);
         }
-        range("the number of bytes", bytes, 0, MAX_BYTES);
+        range("the number of bytes", bytes, 0, Limits.MAX_SEND_BYTES);
     }
 
     private static void time(String name, Duration time) {

@@ -14,6 +14,7 @@ import io.sinkron.cache.LineStates;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.cluster.ClusterMember;
 import io.sinkron.cluster.ClusterService;
+import io.sinkron.common.Limits;
 import io.sinkron.examples.http.Pending;
 import io.sinkron.examples.http.Problem;
 import io.sinkron.examples.http.ProblemException;
@@ -36,7 +37,7 @@ import java.util.function.LongFunction;
 
 /** {@code /cache} and {@code /cache-states}. */
 final class CacheRoutes {
-    private static final long MAX_VERSION = (1L << 53) - 1;
+    private static final long MAX_VERSION = Limits.MAX_VERSION - 1;
     private static final long ANY_VERSION = Preconditions.ANY_VERSION;
     private static final Map<String, Durability> DURABILITIES = new TreeMap<>(Map.of(
             "backed_up", Durability.BACKED_UP,

@@ -13,6 +13,7 @@ import io.sinkron.cluster.Role;
 import io.sinkron.cluster.Settings;
 import io.sinkron.cluster.StateContents;
 import io.sinkron.cluster.View;
+import io.sinkron.common.Limits;
 import io.sinkron.examples.http.Download;
 import io.sinkron.examples.http.Pending;
 import io.sinkron.examples.http.ProblemException;
@@ -27,7 +28,6 @@ import java.util.Optional;
 
 /** {@code /cluster}, {@code /cluster/members}, {@code /cluster/leader}, {@code /cluster/upgrade}, {@code /cluster/backup}, {@code /cluster/settings} and {@code /health}. */
 final class ClusterRoutes {
-    private static final int MAX_ADDRESS_BYTES = 512;
 
     private final ClusterService cluster;
 
@@ -138,9 +138,9 @@ final class ClusterRoutes {
     private Pending<Response> add(Request request) {
         JsonObject body = request.json();
         NodeId id = node("id", body.text("id", 1, NodeId.MAX_LENGTH));
-        String address = body.text("address", 1, MAX_ADDRESS_BYTES);
+        String address = body.text("address", 1, Limits.MAX_ADDRESS_BYTES);
         // A live node reports the address of its API itself; before that the address is not needed.
-        body.text("http", 0, MAX_ADDRESS_BYTES);
+        body.text("http", 0, Limits.MAX_ADDRESS_BYTES);
         boolean isVoter = body.flag("voter", true);
         body.end();
         try {
@@ -181,7 +181,7 @@ final class ClusterRoutes {
     }
 
     private Pending<Response> set(Request request) {
-        String name = request.part("name", Input.MAX_NAME_BYTES);
+        String name = request.part("name", Limits.MAX_NAME_BYTES);
         JsonObject body = request.json();
         long value = body.integer("value", 0, Long.MAX_VALUE);
         body.end();

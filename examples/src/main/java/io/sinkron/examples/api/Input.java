@@ -1,6 +1,7 @@
 package io.sinkron.examples.api;
 
 import io.sinkron.CallOptions;
+import io.sinkron.common.Limits;
 import io.sinkron.examples.http.ProblemException;
 import io.sinkron.examples.http.Request;
 import io.sinkron.examples.json.JsonObject;
@@ -13,18 +14,10 @@ import java.util.function.ToIntFunction;
 
 /** The parts of requests that several groups of routes share, with their bounds. Stateless. */
 final class Input {
-    /** The longest name of a lock, queue, key or session, in bytes. */
-    static final int MAX_NAME_BYTES = 512;
-
-    /** The longest label, owner, group and so on, in bytes. */
-    static final int MAX_LABEL_BYTES = 128;
 
     static final String IDEMPOTENCY_KEY = "Idempotency-Key";
 
-    private static final int MAX_IDEMPOTENCY_KEY_LENGTH = 128;
-    private static final long MAX_TIMEOUT_MILLIS = 660_000;
     private static final int DEFAULT_PAGE = 100;
-    private static final int MAX_PAGE = 1_000;
     private static final int MAX_PAGE_PARTS = 40_000;
 
     /** Extra time for ending a wait after the client's timeout, because the cluster must agree on the end. */
@@ -36,7 +29,7 @@ final class Input {
 
     /** A lock's, key's or session's name in the path. */
     static String name(Request request, String part) {
-        return request.part(part, MAX_NAME_BYTES);
+        return request.part(part, Limits.MAX_NAME_BYTES);
     }
 
     /** A queue's name in the path. */
@@ -48,7 +41,7 @@ final class Input {
 
     /** A queue's name in a body. */
     static String queue(JsonObject body, String field) {
-        String queue = body.text(field, 1, MAX_NAME_BYTES);
+        String queue = body.text(field, 1, Limits.MAX_NAME_BYTES);
         checkQueue(body.pathOf(field), queue);
         return queue;
     }
@@ -62,17 +55,17 @@ final class Input {
 
     /** A session named in a body. */
     static String session(JsonObject body) {
-        return body.text("session", 1, MAX_NAME_BYTES);
+        return body.text("session", 1, Limits.MAX_NAME_BYTES);
     }
 
     /** Where a list begins: behind this name. */
     static String after(Request request) {
-        return request.query("after", MAX_NAME_BYTES).orElse("");
+        return request.query("after", Limits.MAX_NAME_BYTES).orElse("");
     }
 
     /** How long a page of a list is. */
     static int limit(Request request) {
-        return limit(request, DEFAULT_PAGE, MAX_PAGE);
+        return limit(request, DEFAULT_PAGE, Limits.MAX_PAGE);
     }
 
     /** How long a page of a list is that has other bounds than most. */
@@ -120,7 +113,7 @@ final class Input {
             return options;
         }
         int length = key.get().length();
-        if (length < 1 || length > MAX_IDEMPOTENCY_KEY_LENGTH) {
+        if (length < 1 || length > Limits.MAX_IDEMPOTENCY_KEY_CHARACTERS) {
             throw ProblemException.badRequest(
                     IDEMPOTENCY_KEY, "The key has " + length + " characters, it must have 1 to 128");
         }
@@ -133,7 +126,7 @@ final class Input {
     }
 
     static Optional<Duration> timeout(Request request) {
-        return request.queryInteger("timeout_ms", 1, MAX_TIMEOUT_MILLIS).map(Duration::ofMillis);
+        return request.queryInteger("timeout_ms", 1, Limits.MAX_CALL_MILLIS).map(Duration::ofMillis);
     }
 
     /**

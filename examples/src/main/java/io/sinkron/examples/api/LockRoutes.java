@@ -1,6 +1,7 @@
 package io.sinkron.examples.api;
 
 import io.sinkron.CallOptions;
+import io.sinkron.common.Limits;
 import io.sinkron.examples.http.Pending;
 import io.sinkron.examples.http.Request;
 import io.sinkron.examples.http.Response;
@@ -27,8 +28,7 @@ final class LockRoutes {
             new TreeMap<>(Map.of("exclusive", LockMode.EXCLUSIVE, "shared", LockMode.SHARED));
     private static final Map<String, DeadlockPolicy> POLICIES =
             new TreeMap<>(Map.of("reject", DeadlockPolicy.REJECT, "wait", DeadlockPolicy.WAIT));
-    private static final int MAX_LOCKS_AT_ONCE = 1_000;
-    private static final long MAX_TOKEN = (1L << 53) - 1;
+    private static final long MAX_TOKEN = Limits.MAX_VERSION - 1;
 
     private final ClientSessions locks;
     private final LockAdministration administration;
@@ -68,7 +68,7 @@ final class LockRoutes {
     private static LockRequest common(LockRequest request, JsonObject body, Input.Wait wait) {
         return request.owner(owner(body))
                 .maxWait(wait.length())
-                .label(body.optionalText("label", 1, Input.MAX_LABEL_BYTES).orElse(""))
+                .label(body.optionalText("label", 1, Limits.MAX_LABEL_BYTES).orElse(""))
                 .onDeadlock(body.choice("on_deadlock", POLICIES, DeadlockPolicy.REJECT));
     }
 
@@ -77,8 +77,8 @@ final class LockRoutes {
         String session = Input.session(body);
         Input.Wait wait = Input.Wait.of(request, body.integer("wait_ms", 0, LockRequest.MAX_WAIT.toMillis(), 0));
         List<LockRequest> wanted = new ArrayList<>();
-        for (JsonObject lock : body.objects("locks", 1, MAX_LOCKS_AT_ONCE)) {
-            LockRequest one = LockRequest.of(lock.text("name", 1, Input.MAX_NAME_BYTES), lock.choice("mode", MODES));
+        for (JsonObject lock : body.objects("locks", 1, Limits.MAX_LOCKS_AT_ONCE)) {
+            LockRequest one = LockRequest.of(lock.text("name", 1, Limits.MAX_NAME_BYTES), lock.choice("mode", MODES));
             lock.end();
             wanted.add(wanted.isEmpty() ? common(one, body, wait) : one);
         }
@@ -140,7 +140,7 @@ final class LockRoutes {
     }
 
     private static String owner(JsonObject body) {
-        return body.optionalText("owner", 1, Input.MAX_LABEL_BYTES).orElse(LockRequest.DEFAULT_OWNER);
+        return body.optionalText("owner", 1, Limits.MAX_LABEL_BYTES).orElse(LockRequest.DEFAULT_OWNER);
     }
 
     private Pending<Response> show(Request request) {

@@ -3,6 +3,7 @@ package io.sinkron.examples.api;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.ClusterMember;
 import io.sinkron.cluster.ClusterService;
+import io.sinkron.common.Limits;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -29,7 +30,6 @@ import org.slf4j.LoggerFactory;
 final class PeerEvents {
     private static final Logger LOG = LoggerFactory.getLogger(PeerEvents.class);
     private static final Duration PATIENCE = Duration.ofSeconds(3);
-    private static final int MAX_RECENT = 500;
     private static final int MAX_EVENT_CHARS = 64 * 1024;
 
     private final ClusterService cluster;
@@ -143,7 +143,7 @@ final class PeerEvents {
             if (!text.startsWith("event: cache\n")) {
                 synchronized (recent) {
                     recent.add(bytes);
-                    if (recent.size() > MAX_RECENT) {
+                    if (recent.size() > Limits.MAX_RECENT_EVENTS) {
                         recent.removeFirst();
                     }
                 }

@@ -1,5 +1,6 @@
 package io.sinkron.examples.api;
 
+import io.sinkron.common.Limits;
 import io.sinkron.examples.http.Pending;
 import io.sinkron.examples.http.Request;
 import java.util.function.Function;
@@ -14,8 +15,8 @@ record QueryName(String withSpaces, String withPluses) {
     /** Returns the readings of a parameter, which are empty if it is absent. */
     static QueryName of(Request request, String parameter) {
         return new QueryName(
-                request.query(parameter, Input.MAX_NAME_BYTES).orElse(""),
-                request.query(parameter, Input.MAX_NAME_BYTES, '+').orElse(""));
+                request.query(parameter, Limits.MAX_NAME_BYTES).orElse(""),
+                request.query(parameter, Limits.MAX_NAME_BYTES, '+').orElse(""));
     }
 
     /** Returns the reading that counts. Looks nothing up if the parameter has no plus. */

@@ -1,6 +1,7 @@
 package io.sinkron.examples.api;
 
 import io.sinkron.Bytes;
+import io.sinkron.common.Limits;
 import io.sinkron.examples.http.ProblemException;
 import io.sinkron.examples.json.JsonObject;
 import io.sinkron.examples.json.JsonWriter;
@@ -15,13 +16,7 @@ import java.util.TreeMap;
 
 /** How queues and messages look in requests and answers, with their bounds. Stateless. */
 final class QueueJson {
-    private static final int MAX_PRIORITY = 9;
     private static final int DEFAULT_PRIORITY = 4;
-    private static final int MAX_HEADERS = 32;
-    private static final int MAX_HEADER_NAME_BYTES = 128;
-    private static final int MAX_HEADER_BYTES = 1_024;
-    private static final long MAX_DELIVERIES = 1_000_000;
-    private static final long MAX_LENGTH = 1_000_000_000;
 
     /** The header that records how the body was sent, so that it is returned in the same form. */
     private static final String ENCODING = "sinkron-encoding";
@@ -35,10 +30,10 @@ final class QueueJson {
         QueueSettings defaults = QueueSettings.DEFAULT;
         long visibility = body.has("visibility_timeout_ms") ? visibility(body) : defaults.visibilityTimeoutMillis();
         int maxDeliveries =
-                Math.toIntExact(body.integer("max_deliveries", 0, MAX_DELIVERIES, defaults.maxDeliveries()));
-        var deadLetter = body.nullableText("dead_letter", 1, Input.MAX_NAME_BYTES);
+                Math.toIntExact(body.integer("max_deliveries", 0, Limits.MAX_DELIVERIES, defaults.maxDeliveries()));
+        var deadLetter = body.nullableText("dead_letter", 1, Limits.MAX_NAME_BYTES);
         deadLetter.ifPresent(to -> checkOther("dead_letter", queue, to));
-        long maxLength = body.integer("max_length", 0, MAX_LENGTH, defaults.maxLength());
+        long maxLength = body.integer("max_length", 0, Limits.MAX_QUEUE_LENGTH, defaults.maxLength());
         long maxBytes = body.integer("max_bytes", 0, QueueSettings.MAX_BYTES, defaults.maxBytes());
         long retention = body.integer("retention_ms", 0, QueueSettings.MAX_DELAY_MILLIS, defaults.retentionMillis());
         long window = body.integer(
@@ -67,12 +62,13 @@ final class QueueJson {
     /** A message to be stored. */
     static Message<Bytes> toSend(JsonObject item) {
         Bytes body = Bytes.wrap(item.bytes("body"));
-        Map<String, String> headers = item.textMap("headers", MAX_HEADERS, MAX_HEADER_NAME_BYTES, MAX_HEADER_BYTES);
-        if (item.has("body_base64") && headers.size() < MAX_HEADERS) {
+        Map<String, String> headers = item.textMap(
+                "headers", Limits.MAX_HEADERS, Limits.MAX_HEADER_NAME_BYTES, Limits.MAX_HEADER_VALUE_BYTES);
+        if (item.has("body_base64") && headers.size() < Limits.MAX_HEADERS) {
             headers = new TreeMap<>(headers);
             headers.put(ENCODING, BASE64);
         }
-        int priority = Math.toIntExact(item.integer("priority", 0, MAX_PRIORITY, DEFAULT_PRIORITY));
+        int priority = Math.toIntExact(item.integer("priority", 0, Limits.MAX_PRIORITY, DEFAULT_PRIORITY));
         long delay = item.integer("delay_ms", 0, QueueSettings.MAX_DELAY_MILLIS, 0);
         long ttl = item.integer("ttl_ms", 1, QueueSettings.MAX_DELAY_MILLIS, 0);
         Message<Bytes> message = new Message<>(
@@ -81,8 +77,8 @@ final class QueueJson {
                 priority,
                 Duration.ofMillis(delay),
                 Duration.ofMillis(ttl),
-                item.optionalText("dedup_id", 1, Input.MAX_LABEL_BYTES).orElse(""),
-                item.optionalText("group", 1, Input.MAX_LABEL_BYTES).orElse(""));
+                item.optionalText("dedup_id", 1, Limits.MAX_ID_BYTES).orElse(""),
+                item.optionalText("group", 1, Limits.MAX_ID_BYTES).orElse(""));
         item.end();
         return message;
     }

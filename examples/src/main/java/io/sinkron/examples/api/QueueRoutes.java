@@ -2,6 +2,7 @@ package io.sinkron.examples.api;
 
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
+import io.sinkron.common.Limits;
 import io.sinkron.examples.http.Pending;
 import io.sinkron.examples.http.ProblemException;
 import io.sinkron.examples.http.Request;
@@ -15,6 +16,7 @@ import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageState;
 import io.sinkron.queue.QueueService;
 import io.sinkron.queue.QueueSettings;
+import io.sinkron.spi.QueueOp;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,12 +28,7 @@ import org.slf4j.LoggerFactory;
 final class QueueRoutes {
     private static final Logger LOG = LoggerFactory.getLogger(QueueRoutes.class);
 
-    private static final int MAX_MESSAGES = 1_000;
-    private static final int MAX_RECEIPTS = 1_000;
     private static final int MAX_REDRIVEN = 1_000_000;
-    private static final int MAX_SELECTED = 500;
-    private static final long MAX_WAIT_MILLIS = 30_000;
-    private static final int MAX_QUEUES = 10_000;
     private static final Map<String, MessageState> STATES = new TreeMap<>(
             Map.of("ready", MessageState.READY, "delayed", MessageState.DELAYED, "in_flight", MessageState.IN_FLIGHT));
 
@@ -73,7 +70,7 @@ final class QueueRoutes {
     private Pending<Response> enqueue(Request request) {
         String queue = Input.queue(request);
         JsonObject body = request.json();
-        List<Message<Bytes>> messages = body.objects("messages", 1, MAX_MESSAGES).stream()
+        List<Message<Bytes>> messages = body.objects("messages", 1, Limits.MAX_MESSAGES).stream()
                 .map(QueueJson::toSend)
                 .toList();
         body.end();
@@ -89,8 +86,8 @@ final class QueueRoutes {
     private Pending<Response> dequeue(Request request) {
         String queue = Input.queue(request);
         JsonObject body = request.jsonOrEmpty();
-        int max = Math.toIntExact(body.integer("max", 1, MAX_MESSAGES, 1));
-        Input.Wait wait = Input.Wait.of(request, body.integer("wait_ms", 0, MAX_WAIT_MILLIS, 0));
+        int max = Math.toIntExact(body.integer("max", 1, Limits.MAX_MESSAGES, 1));
+        Input.Wait wait = Input.Wait.of(request, body.integer("wait_ms", 0, Limits.MAX_RECEIVE_WAIT_MILLIS, 0));
         long visibility = body.has("visibility_timeout_ms") ? QueueJson.visibility(body) : 0;
         String session = body.has("session") ? Input.session(body) : "";
         body.end();
@@ -120,7 +117,7 @@ final class QueueRoutes {
     }
 
     private static List<String> receipts(JsonObject body) {
-        return body.texts("receipts", 1, MAX_RECEIPTS, Input.MAX_NAME_BYTES);
+        return body.texts("receipts", 1, Limits.MAX_MESSAGES, Limits.MAX_NAME_BYTES);
     }
 
     private static Response counted(String what, int count, List<String> stale) {
@@ -193,14 +190,14 @@ final class QueueRoutes {
     }
 
     private Pending<Response> cancel(Request request) {
-        String id = request.part("message", Input.MAX_LABEL_BYTES);
+        String id = request.part("message", Limits.MAX_ID_BYTES);
         return Pending.of(queues.cancelAsync(Input.queue(request), id, Input.options(request)))
                 .map(cancelled -> Response.ok(w -> w.flag("cancelled", cancelled)));
     }
 
     private Pending<Response> reschedule(Request request) {
         String queue = Input.queue(request);
-        String id = request.part("message", Input.MAX_LABEL_BYTES);
+        String id = request.part("message", Limits.MAX_ID_BYTES);
         JsonObject body = request.json();
         Duration delay = Duration.ofMillis(body.integer("delay_ms", 0, QueueSettings.MAX_DELAY_MILLIS));
         body.end();
@@ -230,7 +227,8 @@ final class QueueRoutes {
         JsonObject body = request.json();
         String to = Input.queue(body, "to");
         QueueJson.checkOther("to", queue, to);
-        List<String> ids = body.has("ids") ? body.texts("ids", 1, MAX_SELECTED, Input.MAX_LABEL_BYTES) : List.of();
+        List<String> ids =
+                body.has("ids") ? body.texts("ids", 1, QueueOp.Redrive.MAX_STEP, Limits.MAX_ID_BYTES) : List.of();
         int max = Math.toIntExact(body.integer("max", 1, MAX_REDRIVEN, 0));
         if (!ids.isEmpty() && max > 0) {
             throw ProblemException.badRequest("max", "'max' can't be given together with 'ids'");
@@ -261,7 +259,7 @@ final class QueueRoutes {
     }
 
     private Pending<Response> list(Request request) {
-        int limit = Input.limit(request, MAX_QUEUES, MAX_QUEUES);
+        int limit = Input.limit(request, Limits.MAX_LISTED_QUEUES, Limits.MAX_LISTED_QUEUES);
         Budget budget = new Budget(Input.options(request));
         return QueryName.of(request, "after")
                 .resolve(name -> exists(queues, name, budget))

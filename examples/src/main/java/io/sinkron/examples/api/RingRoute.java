@@ -4,6 +4,7 @@ import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.cluster.Ring;
+import io.sinkron.common.Limits;
 import io.sinkron.examples.http.Pending;
 import io.sinkron.examples.http.Problem;
 import io.sinkron.examples.http.ProblemException;
@@ -28,8 +29,8 @@ final class RingRoute {
     }
 
     private Pending<Response> ring(Request request) {
-        Optional<String> queue = request.query("queue", Input.MAX_NAME_BYTES);
-        Optional<String> key = request.query("key", Input.MAX_NAME_BYTES);
+        Optional<String> queue = request.query("queue", Limits.MAX_NAME_BYTES);
+        Optional<String> key = request.query("key", Limits.MAX_NAME_BYTES);
         if (queue.isPresent() && key.isPresent()) {
             throw ProblemException.badRequest("key", "Only one of 'queue' and 'key' may be given");
         }

@@ -2,6 +2,7 @@ package io.sinkron.examples.api;
 
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
+import io.sinkron.common.Limits;
 import io.sinkron.examples.http.Pending;
 import io.sinkron.examples.http.Request;
 import io.sinkron.examples.http.Response;
@@ -21,8 +22,6 @@ import org.slf4j.LoggerFactory;
 final class SessionRoutes {
     private static final Logger LOG = LoggerFactory.getLogger(SessionRoutes.class);
 
-    private static final long MIN_TTL_MILLIS = 1_000;
-    private static final long MAX_TTL_MILLIS = 3_600_000;
     private static final long DEFAULT_TTL_MILLIS = 30_000;
     private static final int MAX_SESSIONS = 10_000;
 
@@ -44,8 +43,8 @@ final class SessionRoutes {
 
     private Pending<Response> open(Request request) {
         JsonObject body = request.jsonOrEmpty();
-        long ttl = body.integer("ttl_ms", MIN_TTL_MILLIS, MAX_TTL_MILLIS, DEFAULT_TTL_MILLIS);
-        String label = body.optionalText("label", 1, Input.MAX_LABEL_BYTES).orElse("");
+        long ttl = body.integer("ttl_ms", Limits.MIN_SESSION_MILLIS, Limits.MAX_SESSION_MILLIS, DEFAULT_TTL_MILLIS);
+        String label = body.optionalText("label", 1, Limits.MAX_LABEL_BYTES).orElse("");
         body.end();
         Duration length = Duration.ofMillis(ttl);
         CallOptions options = Input.options(request);

@@ -1,5 +1,6 @@
 package io.sinkron.examples.api;
 
+import io.sinkron.common.Limits;
 import io.sinkron.examples.http.Problem;
 import io.sinkron.examples.http.ProblemException;
 import io.sinkron.examples.http.Request;
@@ -194,10 +195,10 @@ public final class Tokens implements Router.Guard {
     /** The session that a request uses, in its path or its body. */
     private static Optional<String> session(Request request) {
         if (request.hasPart("session")) {
-            return Optional.of(request.part("session", Input.MAX_NAME_BYTES));
+            return Optional.of(request.part("session", Limits.MAX_NAME_BYTES));
         }
         try {
-            return request.jsonOrEmpty().optionalText("session", 1, Input.MAX_NAME_BYTES);
+            return request.jsonOrEmpty().optionalText("session", 1, Limits.MAX_NAME_BYTES);
         } catch (JsonException malformed) {
             return Optional.empty(); // the route reports the error
         }

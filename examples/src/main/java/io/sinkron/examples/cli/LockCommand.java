@@ -1,5 +1,7 @@
 package io.sinkron.examples.cli;
 
+import io.sinkron.common.Limits;
+import io.sinkron.lock.LockRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -25,9 +27,6 @@ final class LockCommand {
                     "Runs a command while it holds a lock, and exits with the command's status. The command finds the"
                             + " fencing token in SINKRON_FENCING_TOKEN.")
     static final class Run implements Callable<Integer> {
-        private static final long MAX_WAIT_MILLIS = 600_000;
-        private static final long MIN_TTL_MILLIS = 1_000;
-        private static final long MAX_TTL_MILLIS = 3_600_000;
 
         private final Streams streams;
 
@@ -78,8 +77,8 @@ final class LockCommand {
             HeldLock.Wanted wanted = new HeldLock.Wanted(
                     name,
                     shared ? "shared" : "exclusive",
-                    within("--wait-ms", waitMillis, 0, MAX_WAIT_MILLIS),
-                    within("--ttl-ms", ttlMillis, MIN_TTL_MILLIS, MAX_TTL_MILLIS));
+                    within("--wait-ms", waitMillis, 0, LockRequest.MAX_WAIT.toMillis()),
+                    within("--ttl-ms", ttlMillis, Limits.MIN_SESSION_MILLIS, Limits.MAX_SESSION_MILLIS));
             return new LockedRun(client.client(), wanted, command, streams.err()).run();
         }
 

@@ -1,6 +1,7 @@
 package io.sinkron.examples.cli;
 
 import io.sinkron.NodeId;
+import io.sinkron.cluster.Configuration;
 import io.sinkron.examples.server.HostPort;
 import java.util.Collections;
 import java.util.SortedMap;
@@ -12,7 +13,6 @@ import java.util.TreeMap;
  * @param addresses by the nodes' names
  */
 record Peers(SortedMap<NodeId, HostPort> addresses) {
-    private static final int MAX_NODES = 7;
 
     /** Takes an immutable copy. */
     Peers {
@@ -40,8 +40,9 @@ record Peers(SortedMap<NodeId, HostPort> addresses) {
                 throw new IllegalArgumentException("the node '" + id + "' appears twice");
             }
         }
-        if (addresses.isEmpty() || addresses.size() > MAX_NODES) {
-            throw new IllegalArgumentException(addresses.size() + " nodes, allowed are 1 to " + MAX_NODES);
+        if (addresses.isEmpty() || addresses.size() > Configuration.MAX_VOTERS) {
+            throw new IllegalArgumentException(
+                    addresses.size() + " nodes, allowed are 1 to " + Configuration.MAX_VOTERS);
         }
         return new Peers(addresses);
     }

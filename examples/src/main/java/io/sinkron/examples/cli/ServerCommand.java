@@ -3,6 +3,7 @@ package io.sinkron.examples.cli;
 import io.sinkron.ClusterRecovery;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
+import io.sinkron.common.Limits;
 import io.sinkron.examples.http.HttpLimits;
 import io.sinkron.examples.http.OriginCheck;
 import io.sinkron.examples.server.HostPort;
@@ -34,7 +35,6 @@ import picocli.CommandLine.Spec;
 /** {@code server}: runs one node until SIGTERM or SIGINT. */
 @Command(name = "server", description = "Runs one member or client until SIGTERM.")
 final class ServerCommand implements Callable<Integer> {
-    private static final long MIN_STATE_BUDGET_BYTES = 1 << 20;
 
     private final Streams streams;
 
@@ -341,11 +341,11 @@ final class ServerCommand implements Callable<Integer> {
 
     private long stateBudget() {
         long heap = Runtime.getRuntime().maxMemory();
-        if (stateBudget.bytes() < MIN_STATE_BUDGET_BYTES || stateBudget.bytes() > heap / 4 * 3) {
+        if (stateBudget.bytes() < Limits.MIN_STATE_BUDGET_BYTES || stateBudget.bytes() > heap / 4 * 3) {
             throw new ParameterException(
                     spec.commandLine(),
                     "Invalid value for option '--state-budget': " + stateBudget.bytes() + " bytes, allowed are "
-                            + MIN_STATE_BUDGET_BYTES + " to three quarters of the heap, " + heap / 4 * 3);
+                            + Limits.MIN_STATE_BUDGET_BYTES + " to three quarters of the heap, " + heap / 4 * 3);
         }
         return stateBudget.bytes();
     }

@@ -2,6 +2,7 @@ package io.sinkron.transport.inmemory;
 
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
+import io.sinkron.cluster.Configuration;
 import io.sinkron.wal.FileLogOptions;
 import io.sinkron.wal.FileLogStore;
 import java.io.IOException;
@@ -36,7 +37,6 @@ public final class TestCluster implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final Duration POLL = Duration.ofMillis(5);
     private static final int SEGMENT_BYTES = 16 << 20;
-    private static final int MOST_NODES = 7;
     private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(300);
 
     private final InMemoryNetwork network = new InMemoryNetwork();
@@ -47,8 +47,8 @@ public final class TestCluster implements AutoCloseable {
     private final SplittableRandom random = new SplittableRandom(1);
 
     private TestCluster(int nodes) {
-        if (nodes < 1 || nodes > MOST_NODES) {
-            throw new IllegalArgumentException("nodes is " + nodes + ", allowed are 1 to " + MOST_NODES);
+        if (nodes < 1 || nodes > Configuration.MAX_VOTERS) {
+            throw new IllegalArgumentException("nodes is " + nodes + ", allowed are 1 to " + Configuration.MAX_VOTERS);
         }
         names = IntStream.rangeClosed(1, nodes).mapToObj(i -> "n" + i).toList();
         names.forEach(name -> disks.put(name, new SimulatedDisk(name)));

@@ -1,0 +1,100 @@
+package io.sinkron.common;
+
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The limits of callers' arguments that more than one layer checks, such as the API, a member for its clients, and the
+ * server. {@code docs/guarantees.md} lists them for users. A limit that one class checks is declared there.
+ */
+@NullMarked
+public final class Limits {
+    // Calls
+
+    /** The longest name of a lock, queue, key or session. */
+    public static final int MAX_NAME_BYTES = 512;
+
+    /** The longest name of a lock owner, and the longest label. */
+    public static final int MAX_LABEL_BYTES = 128;
+
+    /** The longest idempotency key. */
+    public static final int MAX_IDEMPOTENCY_KEY_CHARACTERS = 128;
+
+    /** The longest timeout of a call: the longest wait for a lock, and a minute. */
+    public static final long MAX_CALL_MILLIS = 660_000;
+
+    /** The most items in a page of a list. */
+    public static final int MAX_PAGE = 1_000;
+
+    // The cluster
+
+    /** The least budget of the replicated state. */
+    public static final long MIN_STATE_BUDGET_BYTES = 1 << 20;
+
+    /** The longest address of a member that a caller may give. */
+    public static final int MAX_ADDRESS_BYTES = 512;
+
+    /** The longest election timeout. */
+    public static final long MAX_ELECTION_MILLIS = 3_600_000;
+
+    /** The most past events that a node keeps. */
+    public static final int MAX_RECENT_EVENTS = 500;
+
+    // Locks
+
+    /** The shortest time to live of a session. */
+    public static final long MIN_SESSION_MILLIS = 1_000;
+
+    /** The longest time to live of a session. */
+    public static final long MAX_SESSION_MILLIS = 3_600_000;
+
+    /** The most locks that one call acquires. */
+    public static final int MAX_LOCKS_AT_ONCE = 1_000;
+
+    // Queues
+
+    /** The most messages in one send, receive or acknowledgement. */
+    public static final int MAX_MESSAGES = 1_000;
+
+    /** The most bytes of one send. It fits into a command of the log and into a message between nodes. */
+    public static final int MAX_SEND_BYTES = 6 << 20;
+
+    /** The most headers of a message. */
+    public static final int MAX_HEADERS = 32;
+
+    /** The longest name of a header. */
+    public static final int MAX_HEADER_NAME_BYTES = 128;
+
+    /** The longest value of a header. */
+    public static final int MAX_HEADER_VALUE_BYTES = 1_024;
+
+    /** The longest group, deduplication id, or key of {@code sendLatest}. */
+    public static final int MAX_ID_BYTES = 128;
+
+    /** The longest reason of a failed delivery. */
+    public static final int MAX_REASON_BYTES = 1_024;
+
+    /** The highest priority of a message. */
+    public static final int MAX_PRIORITY = 9;
+
+    /** The longest wait of a receive. */
+    public static final long MAX_RECEIVE_WAIT_MILLIS = 30_000;
+
+    /** The greatest {@code maxDeliveries} of a queue. */
+    public static final int MAX_DELIVERIES = 1_000_000;
+
+    /** The greatest {@code maxLength} of a queue. */
+    public static final int MAX_QUEUE_LENGTH = 1_000_000_000;
+
+    /** The most queues in a list. */
+    public static final int MAX_LISTED_QUEUES = 10_000;
+
+    // Caches
+
+    /** The greatest number of entries that a node or a cache may be allowed to keep. */
+    public static final int MAX_CACHE_ENTRIES = 1 << 30;
+
+    /** The bound of versions, so that a double holds them exactly, as in JSON and in Lua. */
+    public static final long MAX_VERSION = 1L << 53;
+
+    private Limits() {}
+}
