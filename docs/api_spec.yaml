@@ -2338,7 +2338,7 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
     Forbidden:
-      description: The request comes from a web page of another site, its `Host` is no name of this server, or its token doesn't allow it.
+      description: The request comes from a web page of another site, its `Host` is not a name of this server, or its token doesn't allow it.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/ForbiddenProblem'}

@@ -153,7 +153,7 @@ public abstract class AbstractClientBuilder<B> {
     /**
      * Lets caches of this client serve stale values while it is cut off, as in {@link Sinkron.Builder#partitionPolicy}.
      *
-     * @param policy what reads get
+     * @param policy whether reads are refused or get stale values
      * @return this builder
      */
     public B partitionPolicy(PartitionPolicy policy) {

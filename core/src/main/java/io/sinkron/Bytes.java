@@ -6,8 +6,8 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * An immutable string of bytes with value equality, ordered as unsigned bytes. It is what commands, cache keys and values,
- * and message bodies are carried in. Thread-safe.
+ * An immutable string of bytes with value equality, ordered as unsigned bytes. It carries commands, cache keys and
+ * values, and message bodies. Thread-safe.
  *
  * <p>{@link #wrap}, {@link #slice} and {@link #sharedBuffer} do not copy, because every replicated command passes through here; the caller promises
  * not to change the array afterwards.
@@ -34,7 +34,7 @@ public final class Bytes implements Comparable<Bytes> {
     }
 
     /**
-     * Takes the array as it is, without copying: it must not change from now on.
+     * Wraps an array without copying it. The array must not change afterwards.
      *
      * @param array the array
      * @return the bytes, which share the array
@@ -44,8 +44,8 @@ public final class Bytes implements Comparable<Bytes> {
     }
 
     /**
-     * {@return a part of an array, without copying: the array must not change from now on, and stays in memory as long as the part does} For parts that live as long as one
-     * another; what is kept longer belongs into an array of its own.
+     * {@return a part of an array, without copying: the array must not change from now on, and stays in memory as long
+     * as the part does} Copy a part that you keep for longer than the other parts.
      *
      * @param array the array
      * @param from the position of the first byte

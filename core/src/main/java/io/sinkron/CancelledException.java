@@ -10,7 +10,7 @@ public final class CancelledException extends SinkronException {
     /**
      * Creates the exception of a refusal, whose text becomes the message.
      *
-     * @param refusal what happened
+     * @param refusal the reason and its details
      */
     public CancelledException(Refusal refusal) {
         super(refusal);

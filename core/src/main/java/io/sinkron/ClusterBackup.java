@@ -34,7 +34,7 @@ public final class ClusterBackup {
     private ClusterBackup() {}
 
     /**
-     * Takes a backup and saves it, for a restored node with the name {@value #NODE}.
+     * Makes a backup and saves it, for a restored node with the name {@value #NODE}.
      *
      * @param cluster the cluster, at any member
      * @param directory must be empty, or not exist

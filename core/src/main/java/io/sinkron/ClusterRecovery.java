@@ -56,7 +56,7 @@ public final class ClusterRecovery {
             boolean wasVoter,
             long cluster) {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param node the node that the new cluster consists of
          * @param lost the other voters of the old cluster
@@ -72,10 +72,11 @@ public final class ClusterRecovery {
     }
 
     /**
-     * Returns the result that {@link #recover} would have, and changes nothing. Takes the directory's lock meanwhile, and closes it.
+     * Returns the result that {@link #recover} would have, and changes nothing. Locks the directory during the call,
+     * and closes it afterwards.
      *
      * @param disk the data directory of a stopped node
-     * @return what would be done
+     * @return the changes that a recovery would make
      * @throws IOException if the directory is in use or can't be read, its log is damaged or empty, or it doesn't name its node
      */
     public static Plan plan(Disk disk) throws IOException {
@@ -86,10 +87,10 @@ public final class ClusterRecovery {
     }
 
     /**
-     * Makes the cluster; the log is replaced. Takes the directory's lock meanwhile, and closes it.
+     * Makes the cluster; the log is replaced. Locks the directory during the call, and closes it afterwards.
      *
      * @param disk the data directory of a stopped node
-     * @return what was done
+     * @return the changes that were made
      * @throws IOException as {@link #plan}, or if a write fails; then the recovery is to be run again
      */
     public static Plan recover(Disk disk) throws IOException {
@@ -181,7 +182,7 @@ public final class ClusterRecovery {
     private static DirectoryOwner owner(Disk disk, LogInspector.Contents contents) throws IOException {
         return DirectoryOwner.parse(contents.owner())
                 .orElseThrow(() -> new IOException("the log in " + disk.describe()
-                        + " doesn't say whose it is: start its node once with this release, and stop it"));
+                        + " doesn't name its node: start its node once with this release, and stop it"));
     }
 
     private static RecoveredCluster recovered(NodeId self, Map<NodeId, String> voters, LogInspector.Contents log)

@@ -99,10 +99,10 @@ public interface Codec<T> {
     }
 
     /**
-     * Converts one way; may throw what it likes.
+     * Converts in one direction. It may throw any exception.
      *
-     * @param <A> what is converted
-     * @param <B> what it becomes
+     * @param <A> the type of the input
+     * @param <B> the type of the result
      */
     @FunctionalInterface
     interface Conversion<A, B> {
@@ -237,7 +237,7 @@ public interface Codec<T> {
                     .decode(ByteBuffer.wrap(bytes))
                     .toString();
         } catch (CharacterCodingException e) {
-            throw new IllegalArgumentException("the bytes are no UTF-8", e);
+            throw new IllegalArgumentException("the bytes are not UTF-8", e);
         }
     }
 }

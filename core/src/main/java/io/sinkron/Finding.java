@@ -34,7 +34,7 @@ public record Finding(
     private static final Pattern CODE = Pattern.compile("[a-z0-9-]{1,64}");
 
     /**
-     * Checks the parts, and takes an immutable copy of the services.
+     * Checks the parts, and makes an immutable copy of the services.
      *
      * @param code the kind of the finding
      * @param severity how bad it is

@@ -64,7 +64,7 @@ public enum FindingCode {
     /** Redis refuses the node's password, or a command that the node needs. */
     REDIS_ACCESS_DENIED(
             CRITICAL, "Correct the password, or the user's rights in Redis. Locks are not affected.", QUEUES, CACHES),
-    /** Redis has reached its memory limit, and refuses what adds. */
+    /** Redis has reached its memory limit, and refuses writes that need more memory. */
     REDIS_FULL(ERROR, "Let consumers take messages, delete what is not needed, or raise maxmemory.", QUEUES, CACHES),
     /** Redis is configured so that it can lose what it has acknowledged. */
     REDIS_NOT_DURABLE(WARNING, "Change the configuration of Redis as the message says.", QUEUES, CACHES),
@@ -136,7 +136,7 @@ public enum FindingCode {
             CACHES),
     /** The member's disk has room for a smaller replicated state than its heap, which lowers the cluster's budget. */
     DISK_FILLING(WARNING, "Free space on the disk, or enlarge it.", QUEUES, CACHES),
-    /** The member's disk is full, so the cluster refuses what adds. */
+    /** The member's disk is full, so the cluster refuses calls that add data. */
     DISK_FULL(ERROR, "Free space on the disk, or enlarge it.", LOCKS, QUEUES, CACHES),
     /** A member cannot write a snapshot. Its log grows, or it stays behind the leader. */
     SNAPSHOT_FAILED(ERROR, "Free space on that member's disk, or replace the disk.", LOCKS, QUEUES, CACHES),

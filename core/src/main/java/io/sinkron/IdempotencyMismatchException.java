@@ -7,7 +7,7 @@ public final class IdempotencyMismatchException extends SinkronException {
     /**
      * Creates the exception of a refusal, whose text becomes the message.
      *
-     * @param refusal what happened
+     * @param refusal the reason and its details
      */
     public IdempotencyMismatchException(Refusal refusal) {
         super(refusal);

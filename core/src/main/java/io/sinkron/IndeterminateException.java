@@ -7,7 +7,7 @@ public final class IndeterminateException extends SinkronException {
     /**
      * Creates the exception of a refusal, whose text becomes the message.
      *
-     * @param refusal what happened
+     * @param refusal the reason and its details
      */
     public IndeterminateException(Refusal refusal) {
         super(refusal);

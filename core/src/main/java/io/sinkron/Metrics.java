@@ -65,7 +65,7 @@ public record Metrics(
     }
 
     /**
-     * Takes an immutable copy.
+     * Makes an immutable copy.
      *
      * @param lockWaits how long granted acquires took, from the call to the grant
      * @param lockHolds how long locks were held that were released here, from the grant to the release, to
@@ -145,7 +145,7 @@ public record Metrics(
                 60_000_000_000L);
 
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param totalNanos their sum
          * @param counts how many there were by their length: the first number is of those up to the first of

@@ -1,7 +1,7 @@
 package io.sinkron;
 
 /**
- * The reason why a call did not do what it was asked for. Every call ends in exactly one of: its result, a refusal that had no effect, or
+ * The reason why a call failed. Every call ends in exactly one of: its result, a refusal that had no effect, or
  * a refusal whose effect is unknown. Immutable.
  */
 public interface Refusal extends Answer {
@@ -77,7 +77,7 @@ public interface Refusal extends Answer {
     /**
      * The request was handed on and its answer did not come in time.
      *
-     * @param detail what was waited for
+     * @param detail the thing for which the call waited
      */
     record OutcomeUnknown(String detail) implements Refusal {
         @Override
@@ -133,7 +133,8 @@ public interface Refusal extends Answer {
     }
 
     /**
-     * The replicated state has reached its budget: what would add to it is refused, what removes from it goes on. Nothing happened.
+     * The replicated state has reached its budget: calls that add data are refused, and calls that remove data still
+     * work. Nothing happened.
      *
      * @param budgetBytes the budget: that of the member with the smallest one. It is below 1 MiB only if a disk is full
      * @param contents what fills the state, as the called node
@@ -185,7 +186,7 @@ public interface Refusal extends Answer {
         }
     }
 
-    /** The caller gave up; the call had no effect, or what it had was undone. */
+    /** The caller gave up; the call had no effect, or its effect was undone. */
     record Cancelled() implements Refusal {
         @Override
         public String code() {

@@ -323,8 +323,8 @@ public final class Sinkron implements AutoCloseable {
      * tells lock holders and leaders that they lose their locks, waits for their {@code onLost} actions and tasks, releases the locks, writes dirty cache lines back, and hands leadership, queues and cache lines over to the
      * other nodes, whose calls go on. Calls at this node are refused as unavailable from now on, and waits end so; other calls that are under way go on to their ends.
      *
-     * <p>Idempotent; blocks until done, also on a thread whose interrupt flag is set, which stays set. The node still belongs to the cluster: to take it out for good use
-     * {@link #leave}.
+     * <p>Idempotent; blocks until done, also on a thread whose interrupt flag is set, which stays set. The node still
+     * belongs to the cluster: to remove it permanently, use {@link #leave}.
      */
     @Override
     public void close() {
@@ -335,9 +335,9 @@ public final class Sinkron implements AutoCloseable {
     /**
      * Stops in order as {@link #close} does, within a time of the caller's choice, and reports the cache entries that main memory doesn't have by then. They are logged as well. A second call returns the first one's report.
      *
-     * @param patience how long the node may take to write back and hand over. It takes all of it only if
-     *     something stands in the way, such as a store that is away; then it stops without, and the others go
-     *     on as after a crash. Handlers of consumers get less than half of it, whatever their {@code closeTimeout}
+     * @param patience how long the node may take to write back and hand over. The node needs all of that time only if
+     *     something blocks it, such as an unreachable store. It then stops without a hand-over, and the others continue
+     *     as after a crash. Handlers of consumers get less than half of it, whatever their {@code closeTimeout}
      * @return which written cache entries main memory didn't have when the node stopped
      */
     public ShutdownReport shutdown(Duration patience) {
@@ -345,7 +345,8 @@ public final class Sinkron implements AutoCloseable {
     }
 
     /**
-     * Takes this node out of the cluster for good, and stops it in order. It first gives up its vote. Then it ends its
+     * Removes this node from the cluster permanently, and stops it in order. It first gives up its vote. Then it ends
+     * its
      * consumers and sessions as {@link #shutdown} does, hands over its queues and cache lines, and is removed. Calls at
      * the other nodes go on, and several nodes may leave at once. The data directory is of no use afterwards.
      *
@@ -598,7 +599,8 @@ public final class Sinkron implements AutoCloseable {
          * n1.cluster().addVoter("n4", "10.0.0.4:7400");     // at any member
          * }</pre>
          *
-         * @param members the present members and this node, as {@link #members} takes them. A transport with an address
+         * @param members the present members and this node, in the form of {@link #members}. A transport with an
+         *     address
          *     of its own doesn't need this node's
          * @return this builder
          * @throws IllegalArgumentException if the text isn't of that form, or names a node twice
@@ -665,7 +667,8 @@ public final class Sinkron implements AutoCloseable {
         }
 
         /**
-         * Keeps the log in memory only: what was acknowledged is lost when a majority of nodes stops. A node that restarts counts as
+         * Keeps the log in memory only: acknowledged writes are lost when a majority of nodes stops. A node that
+         * restarts counts as
          * one with a new disk, and catches up from the others. For development and tests.
          *
          * @return this builder
@@ -870,7 +873,7 @@ public final class Sinkron implements AutoCloseable {
         /**
          * Lets caches of this node serve stale values while it is cut off, if their own {@link CacheConfig.Builder#partitionPolicy} says so too. Default {@link PartitionPolicy#REFUSE}.
          *
-         * @param policy what reads get
+         * @param policy whether reads are refused or get stale values
          * @return this builder
          */
         public Builder partitionPolicy(PartitionPolicy policy) {
@@ -893,11 +896,15 @@ public final class Sinkron implements AutoCloseable {
         }
 
         /**
-         * Sets how much of the heap this node gives to what the cluster replicates: messages, the cache's main memory, locks, sessions, and what is remembered of requests. The
-         * budget of the member with the smallest one counts for the cluster. When it is reached, what would add is refused ({@link QueueFullException}, {@link StateFullException});
-         * what removes goes on.
+         * Sets how much of the heap this node gives to the replicated state: messages, the cache's main memory, locks,
+         * sessions, and the remembered answers to requests. The
+         * budget of the member with the smallest one counts for the cluster. When it is reached, calls that add data
+         * are refused ({@link QueueFullException}, {@link StateFullException});
+         * calls that remove data still work.
          *
-         * <p>A node whose budget is smaller than what the cluster holds already doesn't start. Default: a quarter of the greatest heap ({@code -Xmx}), or an eighth with a volatile log, which is on the heap as well. The rest is for the
+         * <p>A node whose budget is smaller than the cluster's present state doesn't start. Default: a quarter of the
+         * greatest heap ({@code -Xmx}), or an eighth with a volatile log, which is on the heap as well. The rest is for
+         * the
          * application, this node's cache, snapshots and messages under way.
          *
          * @param bytes from 1 MiB

@@ -28,7 +28,7 @@ public class SinkronException extends RuntimeException {
     /**
      * Creates the exception of a refusal, whose text becomes the message.
      *
-     * @param refusal what happened
+     * @param refusal the reason and its details
      */
     public SinkronException(Refusal refusal) {
         super(Objects.requireNonNull(refusal, "refusal").detail());

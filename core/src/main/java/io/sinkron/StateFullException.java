@@ -14,7 +14,7 @@ public final class StateFullException extends UnavailableException {
     /**
      * Creates the exception of a refusal, whose text becomes the message.
      *
-     * @param refusal what happened
+     * @param refusal the reason and its details
      */
     public StateFullException(Refusal refusal) {
         super(refusal);

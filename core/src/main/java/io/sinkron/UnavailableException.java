@@ -9,7 +9,7 @@ public sealed class UnavailableException extends SinkronException permits StateF
     /**
      * Creates the exception of a refusal, whose text becomes the message.
      *
-     * @param refusal what happened
+     * @param refusal the reason and its details
      */
     public UnavailableException(Refusal refusal) {
         super(refusal);

@@ -17,7 +17,7 @@ import java.util.Objects;
  */
 public record BulkResult<K, R>(Map<K, R> results, Map<K, RuntimeException> failures) {
     /**
-     * Takes immutable copies.
+     * Makes immutable copies.
      *
      * @param results of the keys whose call was done
      * @param failures of the others: a {@link SinkronException}, which tells whether the call had its effect,

@@ -11,7 +11,7 @@ public final class CacheClosedException extends SinkronException {
     /**
      * Creates the exception of a refusal, whose text becomes the message.
      *
-     * @param refusal what happened
+     * @param refusal the reason and its details
      */
     public CacheClosedException(Refusal refusal) {
         super(refusal);

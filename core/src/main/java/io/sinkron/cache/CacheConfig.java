@@ -388,7 +388,7 @@ public final class CacheConfig<K, V> {
          * needs their room. Kept values can fill the cluster, so give them a {@link #timeToLive} or a
          * {@link #maxStoredBytes}. The cluster remembers this option as it does {@link #maxStoredBytes}.
          *
-         * @param areKept false to take an earlier {@code true} back
+         * @param areKept false to undo an earlier {@code true}
          * @return this builder
          */
         public Builder<K, V> keepLoaded(boolean areKept) {
@@ -450,10 +450,11 @@ public final class CacheConfig<K, V> {
         }
 
         /**
-         * Says what reads do while this node is cut off. {@link PartitionPolicy#SERVE_STALE} needs the same of the node, {@link Sinkron.Builder#partitionPolicy}. Default
+         * Sets how reads behave while this node is cut off. {@link PartitionPolicy#SERVE_STALE} needs the same of the
+         * node, {@link Sinkron.Builder#partitionPolicy}. Default
          * {@link PartitionPolicy#REFUSE}.
          *
-         * @param policy what reads get
+         * @param policy whether reads are refused or get stale values
          * @return this builder
          */
         public Builder<K, V> partitionPolicy(PartitionPolicy policy) {

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface CacheLoader<K, V> {
     /**
-     * Loads a key. A load that takes longer than {@link CacheConfig#loadTimeout} is interrupted, and what it returns is thrown away. The interrupt flag is cleared afterwards.
+     * Loads a key. A load that takes longer than {@link CacheConfig#loadTimeout} is interrupted, and its result is
+     * discarded. The interrupt flag is cleared afterwards.
      *
      * @param key the absent key
      * @return the value; null if there is none: then the key is absent

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A typed cache with the same content at every node of the cluster. A read returns the last value that was written before the read began, at whichever node. Reads of keys that
- * this node has a copy of take neither a lock nor the network.
+ * this node has a copy of need neither a lock nor the network.
  *
  * <pre>{@code
  * CoherentCache<String, Long> stock = node.cache("stock", Codec.utf8(), Codec.longs());
@@ -94,7 +94,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      *
      * @param key encodes to 1 to 512 bytes
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     default CompletableFuture<Optional<CacheEntry<V>>> getAsync(K key, CallOptions options) {
         return getAsync(key, config().readMode(), options);
@@ -106,7 +106,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      * @param mode how fresh this node's own copy must be; a key that this node has no copy of is read from the cluster, in every mode
      * @param key encodes to 1 to 512 bytes
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<Optional<CacheEntry<V>>> getAsync(K key, ReadMode mode, CallOptions options);
 
@@ -155,7 +155,8 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      * @param value the value, not null
      * @param how the entry's time to live and durability, and the version that the key must have
      * @param options how the call is made
-     * @return what the blocking form returns; fails with {@link VersionMismatchException} if the key has another version
+     * @return a future of the blocking form's result; fails with {@link VersionMismatchException} if the key has
+     *     another version
      */
     CompletableFuture<Long> putAsync(K key, V value, PutOptions how, CallOptions options);
 
@@ -175,7 +176,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      * @param value the value, not null
      * @param how the entry's time to live and durability
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<Optional<CacheEntry<V>>> putIfAbsentAsync(K key, V value, PutOptions how, CallOptions options);
 
@@ -240,7 +241,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      *
      * @param key encodes to 1 to 512 bytes
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<Boolean> removeAsync(K key, CallOptions options);
 
@@ -259,7 +260,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      * @param key encodes to 1 to 512 bytes
      * @param version from {@link CacheEntry#version}, at least 1
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<Boolean> removeIfVersionAsync(K key, long version, CallOptions options);
 
@@ -270,7 +271,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      * <p>The node owns the key for one second at most. If the function takes longer and another write came in between, it runs
      * again, until the call's timeout. So it should be quick and free of side effects. It may use this and other caches, but must not write or load its own key.
      *
-     * @param function takes the key and its value, null if it is absent; returns the new value, null to remove the key
+     * @param function gets the key and its value, null if it is absent; returns the new value, null to remove the key
      * @param key encodes to 1 to 512 bytes
      * @return the new value; empty if the key was removed, and if an idempotency key shows that the call was done before and the value has been overwritten since
      * @throws ComputeFailedException if the function threw; its exception is the cause, and nothing was written
@@ -284,7 +285,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      * @param function computes the new value; quick, and free of side effects
      * @param how the entry's time to live and durability
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<Optional<CacheEntry<V>>> computeAsync(
             K key, BiFunction<? super K, ? super V, ? extends V> function, PutOptions how, CallOptions options);
@@ -305,7 +306,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      * @param function computes the new value; quick, and free of side effects
      * @param how the entry's time to live and durability
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<Optional<CacheEntry<V>>> computeIfAbsentAsync(
             K key, Function<? super K, ? extends V> function, PutOptions how, CallOptions options);
@@ -326,7 +327,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      * @param function computes the new value; quick, and free of side effects
      * @param how the entry's time to live and durability
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<Optional<CacheEntry<V>>> computeIfPresentAsync(
             K key, BiFunction<? super K, ? super V, ? extends V> function, PutOptions how, CallOptions options);
@@ -334,7 +335,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
     /**
      * Writes a value if the key is absent; otherwise combines both values, as {@link #compute}.
      *
-     * @param function takes the present value and the given one; returns the new value, null to remove the key
+     * @param function gets the present value and the given one; returns the new value, null to remove the key
      * @param key encodes to 1 to 512 bytes
      * @param value the value, not null
      * @return the new value; empty if the key was removed
@@ -349,7 +350,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      * @param function computes the new value; quick, and free of side effects
      * @param how the entry's time to live and durability
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<Optional<CacheEntry<V>>> mergeAsync(
             K key,
@@ -371,7 +372,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      *
      * @param keys at most 1 000; repeated ones count once
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<BulkResult<K, Optional<CacheEntry<V>>>> getAllAsync(
             Collection<? extends K> keys, CallOptions options);
@@ -390,7 +391,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      * @param entries at most 1 000
      * @param how the entry's time to live and durability
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<BulkResult<K, Long>> putAllAsync(
             Map<? extends K, ? extends V> entries, PutOptions how, CallOptions options);
@@ -408,7 +409,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      *
      * @param keys at most 1 000; repeated ones count once
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<BulkResult<K, Boolean>> removeAllAsync(Collection<? extends K> keys, CallOptions options);
 
@@ -458,7 +459,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      *
      * @param key encodes to 1 to 512 bytes
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<LineStates> lineStatesAsync(K key, CallOptions options);
 

@@ -13,7 +13,7 @@ import java.util.TreeMap;
  */
 public record LineStates(NodeId home, SortedMap<NodeId, LineState> states) {
     /**
-     * Takes an immutable copy.
+     * Makes an immutable copy.
      *
      * @param home the node that orders the key's writes
      * @param states the state at each node; a node that didn't answer is missing

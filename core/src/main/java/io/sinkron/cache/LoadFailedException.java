@@ -12,8 +12,8 @@ public final class LoadFailedException extends SinkronException {
     /**
      * Creates the exception of a refusal, whose text becomes the message.
      *
-     * @param refusal what happened
-     * @param cause what was thrown; null if nothing was
+     * @param refusal the reason and its details
+     * @param cause the exception that caused it; null for none
      */
     public LoadFailedException(Refusal refusal, @Nullable Throwable cause) {
         super(refusal);

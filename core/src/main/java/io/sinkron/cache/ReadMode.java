@@ -7,10 +7,12 @@ public enum ReadMode {
     /** Linearizable, whatever is paused or slow for however long: the clock is read after the value, and costs most of the hit. The default. */
     STRICT,
     /**
-     * As {@link #STRICT}, but the lease is compared with a time that a thread stores once a millisecond; costs about what a map does. Linearizable,
+     * As {@link #STRICT}, but the lease is compared with a time that a thread stores once a millisecond; costs about as
+     * much as a look-up in a map. Linearizable,
      * too, as long as that thread is late by no more than {@value #TICK_MARGIN_MILLIS} ms. If it is later than that (the whole process was
-     * stopped, or the machine asleep), then reads may return what others have overwritten since, until the thread runs again: no bound holds
-     * for how old that is. Values outlive their time to live by as much as that thread is late. Where no such thread runs, it is {@code STRICT}.
+     * stopped, or the machine asleep), then reads may return overwritten values until the thread runs again. Their age
+     * has no bound. Values outlive their time to live by as much as that thread is late. Where no such thread runs, it
+     * is {@code STRICT}.
      */
     TICK,
     /**

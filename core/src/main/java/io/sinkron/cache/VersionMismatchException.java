@@ -12,7 +12,7 @@ public final class VersionMismatchException extends SinkronException {
     /**
      * Creates the exception of a refusal, whose text becomes the message.
      *
-     * @param refusal what happened
+     * @param refusal the reason and its details
      * @param version the version that the key has; 0 if it is absent
      */
     public VersionMismatchException(Refusal refusal, long version) {

@@ -5,7 +5,8 @@ import io.sinkron.SinkronException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writer of a cache failed or took too long; its exception, if there is one, is the cause. It is unknown whether the application's store has the write. The cache takes the write back; {@link #isWithdrawn}
+ * The writer of a cache failed or took too long; its exception, if there is one, is the cause. It is unknown whether
+ * the application's store has the write. The cache undoes the write; {@link #isWithdrawn}
  * says whether it could.
  */
 @SuppressWarnings("exports") // the annotations are for compilers, which ignore a missing one
@@ -17,9 +18,9 @@ public final class WriterFailedException extends SinkronException {
     /**
      * Creates the exception of a refusal, whose text becomes the message.
      *
-     * @param refusal what happened
+     * @param refusal the reason and its details
      * @param isWithdrawn whether the cache surely doesn't have the value any more
-     * @param cause what was thrown; null if nothing was
+     * @param cause the exception that caused it; null for none
      */
     public WriterFailedException(Refusal refusal, boolean isWithdrawn, @Nullable Throwable cause) {
         super(refusal);

@@ -9,8 +9,9 @@ import java.util.Objects;
  *
  * @param id its name
  * @param address where its transport listens; empty if the group was founded without addresses
- * @param metadata what its application said of it with {@link io.sinkron.Sinkron.Builder#metadata}, when it was last seen live from here
- * @param part what it does in the group
+ * @param metadata the metadata that its application set with {@link io.sinkron.Sinkron.Builder#metadata}, when it was
+ *     last seen live from here
+ * @param part its role in the group
  * @param live whether it is in the active view
  * @param leader whether it leads
  * @param release the release of Sinkron that it ran when it was last seen live from here; empty if it never was
@@ -28,9 +29,9 @@ public record ClusterMember(
      *
      * @param id its name
      * @param address where its transport listens
-     * @param metadata what its application said of it with {@link io.sinkron.Sinkron.Builder#metadata}, when it
+     * @param metadata the metadata that its application set with {@link io.sinkron.Sinkron.Builder#metadata}, when it
      *     was last seen live from here
-     * @param part what it does in the group
+     * @param part its role in the group
      * @param live whether it is in the active view
      * @param leader whether it leads
      * @param release the release of Sinkron that it runs, or empty
@@ -48,8 +49,8 @@ public record ClusterMember(
      *
      * @param id its name
      * @param address where its transport listens
-     * @param metadata what its application said of it
-     * @param part what it does in the group
+     * @param metadata the metadata that its application set
+     * @param part its role in the group
      * @param live whether it is in the active view
      * @param leader whether it leads
      */

@@ -25,7 +25,8 @@ import java.util.function.Consumer;
  * node.cluster().replace("n3", "n4", "10.0.0.4:7400");     // n4 was started with join(…)
  * }</pre>
  *
- * <p><b>Any member takes a change.</b> One is in work at a time. A new voter catches up with the log before it votes, and a node that is removed leaves the view before the group, so
+ * <p><b>Any member accepts a change.</b> One change is in progress at a time. A new voter catches up with the log
+ * before it votes, and a node that is removed leaves the view before the group, so
  * the others serve all the while. A change goes on once it has begun, whatever becomes of its caller and of the leader. A change that is already in effect does nothing: if the outcome of a call is unknown, repeat it
  * or look at {@link #members}.
  *
@@ -217,11 +218,11 @@ public interface ClusterService {
     }
 
     /**
-     * Takes a backup, and returns its bytes. It has the replicated state of one moment, with all locks, sessions,
+     * Makes a backup, and returns its bytes. It has the replicated state of one moment, with all locks, sessions,
      * settings and messages that were acknowledged before the call. The call first waits about two seconds, in which the
      * nodes write their cache entries back. Data in an external store is not included.
      *
-     * <p>This node takes an ordinary snapshot for it; members, view and budget stay as they are. The call waits ten
+     * <p>This node writes an ordinary snapshot for it; members, view and budget stay as they are. The call waits ten
      * minutes at most. {@link io.sinkron.ClusterBackup} saves and restores the bytes.
      *
      * <pre>{@code

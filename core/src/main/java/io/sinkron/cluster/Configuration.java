@@ -47,7 +47,7 @@ public record Configuration(
     /** The most members. */
     public static final int MAX_MEMBERS = 32;
 
-    /** Nothing is known: what a node begins with that is to be added to a group. */
+    /** The empty configuration, with which a joining node begins. */
     public static final Configuration EMPTY = founding(List.of(), Map.of());
 
     private static final long FOUNDERS = 0xffff_ffffL;
@@ -63,7 +63,7 @@ public record Configuration(
     }
 
     /**
-     * Takes immutable sorted copies.
+     * Makes immutable sorted copies.
      *
      * @param voters the members that vote
      * @param outgoing the members that voted before, in a joint configuration
@@ -71,8 +71,7 @@ public record Configuration(
      * @param target the members that will vote as soon as all of them have caught up
      * @param addresses where the members' transports listen, of those for whom it is known
      * @param cluster the cluster's random id, from its founding on
-     * @param settings what the members have agreed on at the founding, in the words of the machine that is
-     *     replicated
+     * @param settings the settings that the members agreed on at the founding, as the replicated machine encodes them
      * @param timeouts the election timeouts, which the leader can change in two steps
      * @throws IllegalArgumentException if a list names a node twice or is longer than allowed; the message
      *     names the list

@@ -39,7 +39,7 @@ public record ElectionTimeouts(long promisedMillis, long countedMillis, long max
         if (!isNone && !isOrdered) {
             throw new IllegalArgumentException(
                     "election timeouts are " + countedMillis + " (counted), " + promisedMillis + " (promised) and "
-                            + maxMillis + " (longest) ms, allowed are growing ones from 1");
+                            + maxMillis + " (longest) ms, but each must be at least 1 and at least the one before");
         }
     }
 

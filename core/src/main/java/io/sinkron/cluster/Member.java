@@ -16,7 +16,7 @@ import java.util.TreeMap;
  * @param incarnation which start of it
  * @param weight its share of the ring relative to the others, 0 to 100. A member of weight 0 owns no queue and is the home of no line: it is about to
  *     stop, or to leave the group
- * @param metadata what its application says of it, see {@link ClusterMember#metadata}; its {@link #release}; and
+ * @param metadata the metadata that its application set, see {@link ClusterMember#metadata}; its {@link #release}; and
  *     its {@link #clockGapMillis}
  * @param level the highest feature level that its release knows, at least 1
  */
@@ -33,7 +33,7 @@ public record Member(NodeId id, long incarnation, int weight, Map<String, String
      * @param id the node's name
      * @param incarnation which start of it
      * @param weight 0 to 100
-     * @param metadata what its application says of it, see {@link ClusterMember#metadata}
+     * @param metadata the metadata that its application set, see {@link ClusterMember#metadata}
      * @param level the highest feature level that its release knows, at least 1
      */
     public Member {

@@ -21,7 +21,7 @@ import java.util.TreeSet;
 public record MembershipChange(
         SortedMap<NodeId, String> voters, SortedMap<NodeId, String> learners, SortedSet<NodeId> removed) {
     /**
-     * Takes immutable copies.
+     * Makes immutable copies.
      *
      * @param voters nodes that will vote, with their transport addresses: new ones, which catch up as learners
      *     first, and learners to promote

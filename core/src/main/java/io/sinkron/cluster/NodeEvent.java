@@ -86,7 +86,7 @@ public sealed interface NodeEvent {
      */
     record SettingsDiffer(List<String> differences) implements NodeEvent {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param differences the settings that differ
          */
@@ -116,7 +116,7 @@ public sealed interface NodeEvent {
      * This node's disk has room for a smaller replicated state than its heap, or has enough again.
      *
      * @param bytes the largest state; the heap's part if the disk has enough
-     * @param heapBytes what the heap has for the state
+     * @param heapBytes the part of the heap that is available for the state
      */
     record DiskRoom(long bytes, long heapBytes) implements NodeEvent {}
 
@@ -173,7 +173,7 @@ public sealed interface NodeEvent {
      */
     record LockForced(String lock, List<LockOwner> holders) implements NodeEvent {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param lock the lock's name
          * @param holders the owners that have lost it

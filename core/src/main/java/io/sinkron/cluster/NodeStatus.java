@@ -20,9 +20,9 @@ import java.util.Set;
  * @param active the last active view, by whose ring requests are routed
  * @param group the members of the Raft group, as committed
  * @param memberState whether it belongs to it itself
- * @param settings the cluster's settings, as of what it has applied
- * @param level the cluster's feature level, as of what it has applied
- * @param state how full the replicated state is, as of what it has applied
+ * @param settings the cluster's settings, as of the last entry that it has applied
+ * @param level the cluster's feature level, as of the last entry that it has applied
+ * @param state how full the replicated state is, as of the last entry that it has applied
  * @param heard the other nodes that it has heard of since its start
  * @param disagreeing the nodes that were started with other founders than this one, while a cluster is to be founded
  * @param leaseEndNanos until when its lease is valid, on its monotonic clock
@@ -65,9 +65,9 @@ public record NodeStatus(
      * @param active the last active view, by whose ring requests are routed
      * @param group the members of the Raft group, as committed
      * @param memberState whether it belongs to it itself
-     * @param settings the cluster's settings, as of what it has applied
-     * @param level the cluster's feature level, as of what it has applied
-     * @param state how full the replicated state is, as of what it has applied
+     * @param settings the cluster's settings, as of the last entry that it has applied
+     * @param level the cluster's feature level, as of the last entry that it has applied
+     * @param state how full the replicated state is, as of the last entry that it has applied
      * @param heard the other nodes that it has heard of since its start
      * @param disagreeing the nodes that were started with other founders than this one, while a cluster is to be founded
      * @param leaseEndNanos until when its lease is valid, on its monotonic clock

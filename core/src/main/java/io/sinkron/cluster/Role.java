@@ -4,7 +4,9 @@ package io.sinkron.cluster;
 public enum Role {
     /** Follows a leader, or waits for one. */
     FOLLOWER,
-    /** Asks whether an election could succeed, without disturbing anybody: neither term nor vote has changed. */
+    /**
+     * Asks whether an election could succeed, without disturbing the other nodes: neither term nor vote has changed.
+     */
     PRE_CANDIDATE,
     /** Asks for votes in a new term. */
     CANDIDATE,

@@ -4,7 +4,8 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * A setting that is the same on all nodes, because it judges what is replicated or because one node relies on another's. The names are part of the log's
+ * A setting that is the same on all nodes, because it affects the replicated state, or because one node relies on
+ * another's value. The names are part of the log's
  * format. A switch is 0 or 1.
  *
  * <p>All of them can be changed while the cluster works.

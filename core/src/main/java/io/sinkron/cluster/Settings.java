@@ -17,7 +17,7 @@ public record Settings(Map<Setting, Long> values) {
     public static final Settings DEFAULT = new Settings(Map.of());
 
     /**
-     * Takes an immutable copy; a setting that isn't named has its default.
+     * Makes an immutable copy; a setting that isn't named has its default.
      *
      * @param values a value for every setting, in the order of their declaration
      * @throws IllegalArgumentException if a value is out of its range
@@ -89,7 +89,8 @@ public record Settings(Map<Setting, Long> values) {
     }
 
     /**
-     * {@return what a node was started with and the cluster has otherwise, for people: {@code maxHolds 100 (the cluster: 1000)}}
+     * {@return the settings of a node's start that differ from the cluster's, as text:
+     * {@code maxHolds 100 (the cluster: 1000)}}
      *
      * @param cluster the cluster's settings
      */

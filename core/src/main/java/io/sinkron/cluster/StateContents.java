@@ -59,7 +59,7 @@ public record StateContents(
     private static final int MEBIBYTE = 1 << 20;
 
     /**
-     * Takes immutable copies.
+     * Makes immutable copies.
      *
      * @param messages the bytes of messages
      * @param queues the bytes of the queues themselves

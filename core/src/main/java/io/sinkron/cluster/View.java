@@ -16,7 +16,7 @@ public record View(long epoch, List<Member> members) {
     public static final View EMPTY = new View(0, List.of());
 
     /**
-     * Takes a sorted immutable copy.
+     * Makes a sorted immutable copy.
      *
      * @param epoch grows by one with every change
      * @param members in order of their ids

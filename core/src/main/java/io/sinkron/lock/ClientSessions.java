@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Takes locks for others: for the clients of a server that this process runs, such as an HTTP server. Each client has a session, which it names by its id, and which only its own signs of life extend.
- * Applications that take locks for themselves use {@link LockOperations}.
+ * Acquires locks for the clients of a server that this process runs, such as an HTTP server. Each client has a session,
+ * which it names by its id, and which only its own signs of life extend.
+ * Applications that acquire locks for themselves use {@link LockOperations}.
  *
  * <pre>{@code
  * ClientSessions clients = node.locks().clientSessions();
@@ -60,7 +61,7 @@ public interface ClientSessions {
     CompletableFuture<Void> closeAsync(String session, CallOptions options);
 
     /**
-     * Takes a lock.
+     * Acquires a lock.
      *
      * @param session the session's id
      * @param request which lock, in which mode, and how long to wait
@@ -70,7 +71,7 @@ public interface ClientSessions {
     CompletableFuture<LockGrant> acquireAsync(String session, LockRequest request, CallOptions options);
 
     /**
-     * Takes several locks in one step, as {@link LockOperations#lockAll(List)} does.
+     * Acquires several locks in one step, as {@link LockOperations#lockAll(List)} does.
      *
      * @param session the session's id
      * @param requests one for each lock, each lock once, 1 to 1 000

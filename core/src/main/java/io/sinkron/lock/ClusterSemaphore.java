@@ -28,7 +28,7 @@ public interface ClusterSemaphore {
     int permits();
 
     /**
-     * Takes a permit.
+     * Acquires a permit.
      *
      * @param maxWait how long to wait for it, at most {@link LockRequest#MAX_WAIT}
      * @return the permit; closing it gives it back
@@ -37,14 +37,15 @@ public interface ClusterSemaphore {
     LockHandle acquire(Duration maxWait);
 
     /**
-     * Takes a permit if one is free and no other caller waits; returns empty otherwise.
+     * Acquires a permit if one is free and no other caller waits; returns empty otherwise.
      *
      * @return the permit; empty if all are taken or others wait already
      */
     Optional<LockHandle> tryAcquire();
 
     /**
-     * Takes a permit as {@link #acquire} does, asynchronously. Ending the future early ends the wait, or gives the permit back.
+     * Acquires a permit as {@link #acquire} does, asynchronously. Ending the future early ends the wait, or gives the
+     * permit back.
      *
      * @param maxWait how long to wait for it, at most {@link LockRequest#MAX_WAIT}
      * @return the permit; fails with {@link LockTimeoutException} if none got free in time

@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waiting for the lock would have closed a cycle of owners that wait for each other, so the acquire was refused. Release what the owner
- * holds and start over, or take the locks in one order everywhere.
+ * Waiting for the lock would have closed a cycle of owners that wait for each other, so the acquire was refused.
+ * Release the owner's locks and start again, or acquire the locks in the same order everywhere.
  */
 public final class DeadlockException extends SinkronException {
     private static final long serialVersionUID = 1L;
@@ -17,7 +17,7 @@ public final class DeadlockException extends SinkronException {
     /**
      * Creates the exception of a refused acquire.
      *
-     * @param refusal what happened
+     * @param refusal the reason and its details
      * @param cycle the owners in wait order, from the requester on
      */
     public DeadlockException(Refusal refusal, List<CycleStep> cycle) {

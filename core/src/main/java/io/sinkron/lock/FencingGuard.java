@@ -12,8 +12,8 @@ public final class FencingGuard {
     public FencingGuard() {}
 
     /**
-     * Admits a request unless a greater token has been seen. The resource calls this before it does what the
-     * lock's holder asks for.
+     * Admits a request unless a greater token has been seen. The resource calls this before it performs a request of
+     * the lock's holder.
      *
      * @param token {@link LockHandle#fencingToken}, as it came with the request
      * @return whether the request may go on; false if its sender has lost the lock to a later holder

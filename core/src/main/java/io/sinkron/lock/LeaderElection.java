@@ -31,8 +31,8 @@ public interface LeaderElection extends AutoCloseable {
     /** One candidate's time as the leader. Thread-safe. */
     interface Term {
         /**
-         * {@return a number that is greater than that of every earlier term} Pass it to what the leader writes
-         * to (see {@link FencingGuard}).
+         * {@return a number that is greater than that of every earlier term} Pass it to each resource that the leader
+         * writes to (see {@link FencingGuard}).
          */
         long fencingToken();
 

@@ -8,7 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Shows the holders and waiters of all locks, and takes locks away from holders that don't give them back: for administrators, monitoring and tests.
+ * Shows the holders and waiters of all locks, and releases locks by force. It is for administrators, monitoring and
+ * tests.
  *
  * <pre>{@code
  * LockAdministration locks = node.locks().administration();
@@ -34,7 +35,7 @@ public interface LockAdministration {
      * @param lock the lock's name
      * @param isStale whether this node's copy will do
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<LockStatus> statusAsync(String lock, boolean isStale, CallOptions options);
 
@@ -55,7 +56,7 @@ public interface LockAdministration {
      * @param after the name behind which the page begins; empty for the first page
      * @param limit the most locks of the page, 1 to 1 000
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<LockPage> locksAsync(String prefix, String after, int limit, CallOptions options);
 
@@ -67,12 +68,14 @@ public interface LockAdministration {
      *
      * @param isStale whether this node's copy will do
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<LockGraph> graphAsync(boolean isStale, CallOptions options);
 
     /**
-     * Takes a lock from all its holders. Their handles are lost as soon as their nodes hear of it, within a second if they are connected. They may go on writing until then, so the guarded resource should check fencing tokens ({@link FencingGuard}). Waiters stay, and get the lock.
+     * Releases a lock by force, for all its holders. Their handles are lost as soon as their nodes hear of it, within a
+     * second if they are connected. They may go on writing until then, so the guarded resource should check fencing
+     * tokens ({@link FencingGuard}). Waiters stay, and get the lock.
      *
      * @param lock the lock's name
      * @return the owners that held the lock; empty if it was free
@@ -84,7 +87,7 @@ public interface LockAdministration {
      *
      * @param lock the lock's name
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<List<LockOwner>> forceReleaseAsync(String lock, CallOptions options);
 
@@ -95,7 +98,7 @@ public interface LockAdministration {
      * Asynchronous {@link #sessions}.
      *
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<List<SessionStatus>> sessionsAsync(CallOptions options);
 
@@ -127,7 +130,7 @@ public interface LockAdministration {
      * @param after the name after which the page begins; empty for the first page
      * @param limit the most ticks of the page, 1 to 1 000
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     default CompletableFuture<TickPage> ticksAsync(String prefix, String after, int limit, CallOptions options) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException("ticksAsync"));
@@ -149,7 +152,7 @@ public interface LockAdministration {
      *
      * @param name the job's name
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     default CompletableFuture<Optional<LastTick>> forgetTickAsync(String name, CallOptions options) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException("forgetTickAsync"));
@@ -163,7 +166,7 @@ public interface LockAdministration {
      */
     record TickPage(List<LastTick> ticks, String next) {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param ticks in the order of their names' bytes
          * @param next the name after which the next page begins
@@ -182,7 +185,7 @@ public interface LockAdministration {
      */
     record LockPage(List<LockStatus> locks, String next) {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param locks in the order of their names' bytes
          * @param next the name behind which the next page begins

@@ -10,7 +10,7 @@ import java.util.List;
  */
 public record LockGraph(List<Edge> edges, List<RefusedCycle> deadlocks) {
     /**
-     * Takes immutable copies.
+     * Makes immutable copies.
      *
      * @param edges one for each pair of a waiting owner and one that it waits for
      * @param deadlocks the cycles that were refused most recently, the newest last
@@ -37,7 +37,7 @@ public record LockGraph(List<Edge> edges, List<RefusedCycle> deadlocks) {
      */
     public record RefusedCycle(long atMillis, List<CycleStep> cycle) {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param atMillis when it was refused, in milliseconds since 1970 by the cluster's time
          * @param cycle its owners in wait order, from the requester on

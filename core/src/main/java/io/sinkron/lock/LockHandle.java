@@ -14,8 +14,8 @@ public interface LockHandle extends AutoCloseable {
     String name();
 
     /**
-     * Returns the fencing token: a number that grows with each grant, over all locks, leaders and restarts. An
-     * owner that takes a lock again that it holds gets the token of its first grant.
+     * Returns the fencing token: a number that grows with each grant, over all locks, leaders and restarts. An owner
+     * that acquires a lock that it already holds gets the token of its first grant.
      *
      * @return the token, to be passed to the resource that the lock guards
      */
@@ -32,11 +32,12 @@ public interface LockHandle extends AutoCloseable {
     boolean isValid();
 
     /**
-     * Runs an action on the application's executor if the lock is lost before it is closed: at the moment when {@link #isValid} turns false, which is before anybody else can have
-     * the lock, unless it was released by force. At once if it is lost already; never if it was closed. If the executor is busy, a spare thread runs the action.
+     * Runs an action on the application's executor if the lock is lost before it is closed: at the moment when
+     * {@link #isValid} turns false, which is before another owner can have the lock, unless it was released by force.
+     * At once if it is lost already; never if it was closed. If the executor is busy, a spare thread runs the action.
      * Closing the lock's node or session is a loss, too, and waits a short time for the action to return.
      *
-     * <p>Close a lost handle like any other: until then its owner can't take the lock again.
+     * <p>Close a lost handle like any other: until then its owner can't acquire the lock again.
      *
      * @param action runs once at most, and should be short
      */

@@ -33,7 +33,7 @@ public record LockLimits(
             new LockLimits(100_000, 2_000_000, 2_000_000, 65_535, 200_000, 1_000_000, 4_096, 100, 100, 100_000);
 
     /**
-     * Returns the defaults with other bounds of what there may be at once: those that a cluster can set.
+     * Returns the defaults with other values of the limits that a cluster can set.
      *
      * @param maxSessions open sessions
      * @param maxLocks locks held or waited for

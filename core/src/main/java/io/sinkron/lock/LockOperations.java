@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Takes locks: shared and exclusive, first come first served, re-entrant, over all threads and nodes of the cluster.
+ * Acquires locks: shared and exclusive, first come first served, re-entrant, over all threads and nodes of the cluster.
  *
  * <pre>{@code
  * try (LockHandle lock = node.locks().lock("account/7", Duration.ofSeconds(5))) {
@@ -24,16 +24,18 @@ import java.util.function.Function;
  * }
  * }</pre>
  *
- * <p><b>A lock belongs to the calling thread</b>, unless the request names an {@linkplain LockRequest#owner(String) owner}: two threads never both hold an exclusive lock, the same
- * thread may take it again, and a wait that would close a cycle of threads, of one or many nodes, is refused. A lock that is taken must be closed by its handle, also after its loss: until then
- * its owner gets {@link NotHolderException} if it takes the lock again.
+ * <p><b>A lock belongs to the calling thread</b>, unless the request names an
+ * {@linkplain LockRequest#owner(String) owner}: two threads never both hold an exclusive lock, the same thread may
+ * acquire it again, and a wait that would close a cycle of threads, of one or many nodes, is refused. Close the handle
+ * of each acquired lock, also after its loss: until then
+ * its owner gets {@link NotHolderException} if it acquires the lock again.
  *
  * <p>All methods fail with the {@link SinkronException} family: {@link LockTimeoutException}, {@link DeadlockException}, {@link UnavailableException} where the cluster can't be
  * reached, {@link IndeterminateException} where it didn't answer in time; in every case nothing is held. Besides the wait, a call takes at most five seconds. Thread-safe.
  */
 public interface LockOperations {
     /**
-     * Takes an exclusive lock for the calling thread.
+     * Acquires an exclusive lock for the calling thread.
      *
      * @param name 1 to 512 bytes of UTF-8
      * @param maxWait how long to wait in the lock's queue, at most {@link LockRequest#MAX_WAIT}
@@ -46,7 +48,7 @@ public interface LockOperations {
     }
 
     /**
-     * Takes a lock for the calling thread, or for the owner that the request names.
+     * Acquires a lock for the calling thread, or for the owner that the request names.
      *
      * @param request which lock, in which mode, and how long to wait
      * @return the held lock; close it to give it back
@@ -56,7 +58,7 @@ public interface LockOperations {
     LockHandle lock(LockRequest request);
 
     /**
-     * Takes an exclusive lock for the calling thread if it is free. Never waits for other holders.
+     * Acquires an exclusive lock for the calling thread if it is free. Never waits for other holders.
      *
      * @param name 1 to 512 bytes of UTF-8
      * @return the held lock; empty if others hold it
@@ -66,7 +68,7 @@ public interface LockOperations {
     }
 
     /**
-     * Takes a lock if it is free. Never waits for other holders, whatever wait the request names.
+     * Acquires a lock if it is free. Never waits for other holders, whatever wait the request names.
      *
      * @param request which lock, and in which mode
      * @return the held lock; empty if others hold it
@@ -74,7 +76,8 @@ public interface LockOperations {
     Optional<LockHandle> tryLock(LockRequest request);
 
     /**
-     * Takes several exclusive locks for the calling thread in one step: it waits in all their queues at once and holds none until it holds all. So callers need no common order, and no lock is held in vain.
+     * Acquires several exclusive locks for the calling thread in one step: it waits in all their queues at once and
+     * holds none until it holds all. So callers need no common order, and no lock is held in vain.
      *
      * @param names each once
      * @param maxWait how long to wait, at most {@link LockRequest#MAX_WAIT}
@@ -87,7 +90,8 @@ public interface LockOperations {
     }
 
     /**
-     * Takes several locks in one step, each in the mode that its request names. Owner, wait, label and deadlock policy are those of the first request.
+     * Acquires several locks in one step, each in the mode that its request names. Owner, wait, label and deadlock
+     * policy are those of the first request.
      *
      * @param requests one for each lock, each lock once
      * @return one handle for all locks; closing it gives all of them back
@@ -96,7 +100,7 @@ public interface LockOperations {
     LockHandle lockAll(List<LockRequest> requests);
 
     /**
-     * Takes several locks in one step as {@link #lockAll(List)} does, asynchronously.
+     * Acquires several locks in one step as {@link #lockAll(List)} does, asynchronously.
      *
      * @param requests one for each lock, each lock once
      * @return one handle for all locks; fails as {@link #lockAll(List)} does
@@ -225,7 +229,8 @@ public interface LockOperations {
     }
 
     /**
-     * Takes a lock. A request without an owner is an owner of its own. However the future, or a stage derived from it, is ended before its result is used ({@code cancel},
+     * Acquires a lock. A request without an owner is an owner of its own. However the future, or a stage derived from
+     * it, is ended before its result is used ({@code cancel},
      * {@code orTimeout}, an executor that refuses), nothing stays behind: the wait ends, or the grant is given back. A stage that only waits for this future, such as that of {@code allOf} or of another future's {@code thenCompose}, can't
      * pass its end on.
      *
@@ -236,7 +241,8 @@ public interface LockOperations {
     CompletableFuture<LockHandle> lockAsync(LockRequest request);
 
     /**
-     * Takes a lock, does asynchronous work under it, and gives it back when the work's stage is done, in whichever way.
+     * Acquires a lock, does asynchronous work under it, and gives it back when the work's stage is done, in whichever
+     * way.
      *
      * @param <T> the result of the work
      * @param request which lock, in which mode, and how long to wait
@@ -249,7 +255,7 @@ public interface LockOperations {
             LockRequest request, Function<? super LockHandle, ? extends CompletionStage<T>> work);
 
     /**
-     * Returns the lock of that name behind the JDK's interface, for code that takes a {@link Lock}. Each thread
+     * Returns the lock of that name behind the JDK's interface, for code that expects a {@link Lock}. Each thread
      * is an owner, and any object of the name will do for {@code unlock}. {@code lock()} throws a
      * {@link SinkronException} where the cluster can't be reached or a deadlock would arise. Conditions aren't
      * supported.

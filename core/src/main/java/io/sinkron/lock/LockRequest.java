@@ -12,13 +12,15 @@ import java.util.Objects;
  *
  * @param lock the lock's name, 1 to 512 bytes of UTF-8; it exists while it is held or waited for
  * @param mode exclusive or shared
- * @param owner the name of the holder, at most 128 bytes. An owner may take a lock it holds again, and deadlocks are found between owners. Empty, the default: the calling thread for
+ * @param owner the name of the holder, at most 128 bytes. An owner may acquire a lock that it already holds, and
+ *     deadlocks are found between owners. Empty, the default: the calling thread for
  *     the blocking methods, and an owner of its own for each asynchronous request
  * @param maxWait how long to wait in the queue: zero, the default, never waits; at most {@link #MAX_WAIT}
  * @param label for people who read a deadlock, at most 128 bytes; empty, the default: the node and the calling thread
  * @param onDeadlock what to do if waiting would close a cycle; refused by default
  * @param holdAtLeast how long after the grant no other owner gets the lock, even if it is given back earlier; zero by default, at most {@link #MAX_HOLD}
- * @param holdAtMost after what time the lock is taken from its holder; zero, the default, for never; at most {@link #MAX_HOLD}
+ * @param holdAtMost the time after which the holder loses the lock; zero, the default, for never; at most
+ *     {@link #MAX_HOLD}
  */
 public record LockRequest(
         String lock,
@@ -49,7 +51,7 @@ public record LockRequest(
      * @param onDeadlock what to do if waiting would close a cycle
      * @param holdAtLeast how long after the grant no other owner gets the lock, even if it is given back
      *     earlier
-     * @param holdAtMost after what time the lock is taken from its holder
+     * @param holdAtMost the time after which the holder loses the lock
      * @throws NullPointerException if a part is null
      */
     public LockRequest {
@@ -95,7 +97,8 @@ public record LockRequest(
     }
 
     /**
-     * Names the holder: needed where asynchronous code, or code that hops between threads, takes several locks or one lock twice.
+     * Names the holder: needed where asynchronous code, or code that hops between threads, acquires several locks or
+     * one lock twice.
      *
      * @param newOwner the owner's name, 1 to 128 bytes of UTF-8; it counts within one node or session
      * @return the changed copy
@@ -125,7 +128,7 @@ public record LockRequest(
     }
 
     /**
-     * Says what to do if waiting would close a cycle.
+     * Sets the policy for a wait that would close a cycle.
      *
      * @param policy whether the request is refused, or waits nevertheless
      * @return the changed copy
@@ -159,10 +162,11 @@ public record LockRequest(
     }
 
     /**
-     * Takes the lock from its holder after this time, counted from when its node hears of the grant, so that a job that hangs doesn't keep others from running. The holder is told as of any other loss: {@link LockHandle#isValid}
+     * Ends the hold after this time, counted from when its node hears of the grant, so that a job that hangs doesn't
+     * keep others from running. The holder is told as of any other loss: {@link LockHandle#isValid}
      * turns false and {@link LockHandle#onLost} runs, a tenth of the session's time to live before others can have the lock.
      *
-     * @param time zero to {@link #MAX_HOLD}; zero never takes it
+     * @param time zero to {@link #MAX_HOLD}; zero for no limit
      * @return the changed copy
      */
     public LockRequest holdAtMost(Duration time) {

@@ -5,7 +5,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The cluster's locks. Programs take them by {@link LockOperations}: this node opens a session for them when the first one is taken, and keeps it alive.
+ * The cluster's locks. Programs acquire them through {@link LockOperations}. This node opens a session with the first
+ * lock, and keeps it alive.
  *
  * <pre>{@code
  * try (LockHandle lock = node.locks().lock("account/7", Duration.ofSeconds(5))) {
@@ -37,7 +38,7 @@ public interface LockService extends LockOperations {
      *
      * @param timeToLive how long the session outlives this node's silence, 1 s to 1 h
      * @param label for people, at most 128 bytes
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<LockSession> openSessionAsync(Duration timeToLive, String label);
 

@@ -4,7 +4,8 @@ import io.sinkron.SinkronException;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A session of one's own, besides the one that a node takes its locks in: with another time to live, or to release many locks at once. This node keeps it alive until it is closed;
+ * A session beside the node's own. Open one for another time to live, or to release many locks at once. This node keeps
+ * it alive until it is closed;
  * then, or when the node could not extend it in time, all its locks are released. Thread-safe.
  */
 public interface LockSession extends LockOperations, AutoCloseable {
@@ -18,7 +19,7 @@ public interface LockSession extends LockOperations, AutoCloseable {
     boolean isValid();
 
     /**
-     * Tells when the session is over. A loss is told by this node's own clock, before anybody else can have the
+     * Tells when the session is over. This node reports a loss by its own clock, before another owner can have the
      * session's locks.
      *
      * @return completes normally when the session is closed, and with a {@link SinkronException} when it is

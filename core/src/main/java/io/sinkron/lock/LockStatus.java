@@ -12,7 +12,7 @@ import java.util.List;
  */
 public record LockStatus(String lock, List<Holder> holders, List<Waiter> waiters, long keptMillis) {
     /**
-     * Takes immutable copies.
+     * Makes immutable copies.
      *
      * @param lock the lock's name
      * @param holders its holders, the oldest first

@@ -17,7 +17,7 @@ public final class LockTimeoutException extends SinkronException {
     /**
      * Creates the exception of a refused acquire.
      *
-     * @param refusal what happened
+     * @param refusal the reason and its details
      * @param holders the owners that held the lock at the end of the wait
      * @param waited how long the acquire has waited
      */

@@ -16,7 +16,7 @@ import java.util.List;
 public record SessionStatus(
         String session, String label, long ttlMillis, NodeId node, List<Hold> holds, List<Wait> waits) {
     /**
-     * Takes immutable copies.
+     * Makes immutable copies.
      *
      * @param session the session's id
      * @param label the text that it was given for people

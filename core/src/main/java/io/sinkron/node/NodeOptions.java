@@ -98,7 +98,7 @@ public record NodeOptions(
         }
         if (limits.maxLogBytes() < leastLogBytes(limits, raft)) {
             throw new IllegalArgumentException("maxLogBytes is " + limits.maxLogBytes()
-                    + ", allowed is from above snapshotAfterBytes, maxUncommittedBytes and maxCommandBytes together: "
+                    + ", it must be greater than snapshotAfterBytes, maxUncommittedBytes and maxCommandBytes together: "
                     + leastLogBytes(limits, raft));
         }
     }

@@ -149,7 +149,7 @@ public interface ClientQueues {
      */
     record Settled(int count, List<String> stale) {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param count how many deliveries were settled
          * @param stale the receipts that name no open delivery
@@ -185,7 +185,7 @@ public interface ClientQueues {
             long sentAtMillis,
             long visibleUntilMillis) {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param id the message's id
          * @param receipt names this delivery

@@ -145,8 +145,9 @@ public record ConsumerOptions(
     }
 
     /**
-     * Sets the most messages that wait in this process for a handler. Within this bound and 4 MiB, the consumer takes
-     * only as many as its handlers begin within about 100 ms, and gives back those that wait longer. So slow handlers
+     * Sets the most messages that wait in this process for a handler. Within this bound and 4 MiB, the consumer
+     * receives only as many as its handlers can begin within about 100 ms, and gives back those that wait longer. So
+     * slow handlers
      * need no setting. Use 0 if no message may begin after one with a higher priority was sent.
      *
      * @param messages the number of messages
@@ -259,7 +260,7 @@ public record ConsumerOptions(
      * calls.subscribe(this::callPartner, ConsumerOptions.defaults().concurrency(4).rate(20, Duration.ofSeconds(1)));
      * }</pre>
      *
-     * <p>Each delivery counts, also a retry. If consumers name different rates, each of their messages takes the time
+     * <p>Each delivery counts, also a retry. If consumers name different rates, each message counts with the interval
      * of its own consumer's rate.
      *
      * @param messages 1 or more
@@ -300,7 +301,7 @@ public record ConsumerOptions(
     }
 
     /**
-     * So many messages in a period. Immutable.
+     * A number of messages for each period. Immutable.
      *
      * @param messages 1 or more
      * @param period 1 ms to 30 days

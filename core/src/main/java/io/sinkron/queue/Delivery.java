@@ -36,7 +36,7 @@ public interface Delivery<T> extends QueuedMessage<T> {
     /**
      * Asynchronous {@link #ack}.
      *
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<Boolean> ackAsync();
 
@@ -52,7 +52,7 @@ public interface Delivery<T> extends QueuedMessage<T> {
      * Asynchronous {@link #retry}.
      *
      * @param delay zero to 30 days
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<Boolean> retryAsync(Duration delay);
 
@@ -83,7 +83,7 @@ public interface Delivery<T> extends QueuedMessage<T> {
      * Asynchronous {@link #postpone}.
      *
      * @param delay zero to 30 days
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     default CompletableFuture<Boolean> postponeAsync(Duration delay) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException("postponeAsync"));
@@ -101,7 +101,7 @@ public interface Delivery<T> extends QueuedMessage<T> {
      * Asynchronous {@link #reject}.
      *
      * @param reason a header of the dead letter; cut after 1 024 bytes
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<Boolean> rejectAsync(String reason);
 
@@ -118,7 +118,7 @@ public interface Delivery<T> extends QueuedMessage<T> {
      * Asynchronous {@link #extend}.
      *
      * @param visibility 1 s to 12 h
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<Boolean> extendAsync(Duration visibility);
 }

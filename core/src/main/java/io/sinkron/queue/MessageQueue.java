@@ -52,7 +52,7 @@ public interface MessageQueue<T> {
      *
      * @param message the content with its options
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<String> sendAsync(Message<T> message, CallOptions options);
 
@@ -69,7 +69,7 @@ public interface MessageQueue<T> {
      *
      * @param messages 1 to 1 000
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<List<String>> sendAllAsync(List<Message<T>> messages, CallOptions options);
 
@@ -104,7 +104,7 @@ public interface MessageQueue<T> {
      * @param value the value, not null
      * @param quiet zero to 30 days
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     default CompletableFuture<String> sendLatestAsync(String key, T value, Duration quiet, CallOptions options) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException("sendLatestAsync"));
@@ -125,31 +125,31 @@ public interface MessageQueue<T> {
      * @param max the most messages, 1 to 1 000
      * @param maxWait how long to wait, up to 30 s
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<List<Delivery<T>>> receiveAsync(int max, Duration maxWait, CallOptions options);
 
     /**
-     * Takes back a message that hasn't been delivered yet, such as a reminder that is no longer needed.
+     * Cancels a message that hasn't been delivered yet, such as a reminder that is no longer needed.
      *
-     * @param id what {@link #send} returned
+     * @param id the id that {@link #send} returned
      * @return whether the message was there; false if it is handled, or with a consumer now
      */
     boolean cancel(String id);
 
     /**
-     * Takes back a message that hasn't been delivered yet, asynchronously.
+     * Cancels a message that hasn't been delivered yet, asynchronously.
      *
-     * @param id what {@link #send} returned
+     * @param id the id that {@link #send} returned
      * @param options how the call is made
-     * @return what {@link #cancel} returns
+     * @return a future of the result of {@link #cancel}
      */
     CompletableFuture<Boolean> cancelAsync(String id, CallOptions options);
 
     /**
      * Gives a message another time, if it is with no consumer: it is hidden for this long from now.
      *
-     * @param id what {@link #send} returned
+     * @param id the id that {@link #send} returned
      * @param delay up to 30 days; zero delivers it now
      * @return whether the message was there
      */
@@ -158,10 +158,10 @@ public interface MessageQueue<T> {
     /**
      * Gives a message another time, asynchronously.
      *
-     * @param id what {@link #send} returned
+     * @param id the id that {@link #send} returned
      * @param delay up to 30 days; zero delivers it now
      * @param options how the call is made
-     * @return what {@link #reschedule} returns
+     * @return a future of the result of {@link #reschedule}
      */
     CompletableFuture<Boolean> rescheduleAsync(String id, Duration delay, CallOptions options);
 
@@ -191,7 +191,7 @@ public interface MessageQueue<T> {
      * @param after {@link Page#next} of the page before; empty for the first page
      * @param limit the most messages, 1 to 1 000
      * @param options how the call is made
-     * @return what {@link #peek} returns
+     * @return a future of the result of {@link #peek}
      */
     CompletableFuture<Page<T>> peekAsync(MessageState state, String after, int limit, CallOptions options);
 
@@ -220,14 +220,14 @@ public interface MessageQueue<T> {
      * Creates the queue, or replaces all its settings. Logs a warning if that puts a setting back to its default, as when
      * it removes the dead-letter queue. {@link #reconfigure} changes some settings and keeps the rest.
      *
-     * @param settings what isn't said has its default
+     * @param settings all settings; each that isn't set has its default
      */
     void configure(QueueSettings settings);
 
     /**
      * Asynchronous {@link #configure}.
      *
-     * @param settings what isn't said has its default
+     * @param settings all settings; each that isn't set has its default
      * @param options how the call is made
      * @return done when it is so
      */
@@ -260,7 +260,7 @@ public interface MessageQueue<T> {
      * Asynchronous {@link #stats}.
      *
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<QueueStats> statsAsync(CallOptions options);
 
@@ -273,7 +273,7 @@ public interface MessageQueue<T> {
      */
     record Page<T>(List<QueuedMessage<T>> messages, Optional<String> next) {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param messages in the order in which they would come
          * @param next where the next page begins

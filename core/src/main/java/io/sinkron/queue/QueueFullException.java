@@ -10,7 +10,7 @@ public final class QueueFullException extends SinkronException {
     /**
      * Creates the exception of a refusal, whose text becomes the message.
      *
-     * @param refusal what happened
+     * @param refusal the reason and its details
      */
     public QueueFullException(Refusal refusal) {
         super(refusal);

@@ -19,7 +19,8 @@ import java.util.concurrent.CompletableFuture;
  * queues.redrive("refunds-failed", "refunds", 0);           // once the cause is mended
  * }</pre>
  *
- * <p>Any node takes any call; the queue's owner on the ring does it. Blocking forms end within five seconds; {@link MessageQueue} has those of calls about single messages. Every call ends by its
+ * <p>Any node accepts any call, and passes it to the queue's owner on the ring. Blocking forms end within five seconds;
+ * {@link MessageQueue} has those of calls about single messages. Every call ends by its
  * timeout, and fails with a {@link SinkronException}. Thread-safe.
  *
  * <p>A call whose answer is lost, because its owner, the leader or a connection has failed, is repeated until its timeout, and has one effect. Only a {@link #redrive} of a limited number can't be
@@ -42,7 +43,7 @@ public interface QueueService {
      * Creates a queue or replaces its settings.
      *
      * @param queue 1 to 512 bytes of UTF-8, without braces
-     * @param settings the settings; what isn't said has its default
+     * @param settings all settings; each that isn't set has its default
      * @return the settings now in force
      */
     QueueSettings configure(String queue, QueueSettings settings);
@@ -51,9 +52,9 @@ public interface QueueService {
      * Asynchronous {@link #configure}.
      *
      * @param queue 1 to 512 bytes of UTF-8, without braces
-     * @param settings the settings; what isn't said has its default
+     * @param settings all settings; each that isn't set has its default
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<QueueSettings> configureAsync(String queue, QueueSettings settings, CallOptions options);
 
@@ -73,7 +74,7 @@ public interface QueueService {
      * @param after the name behind which the page begins; empty for the first page
      * @param limit the most queues, 1 to 10 000; a page of very long names ends earlier
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<QueuePage> queuesAsync(String after, int limit, CallOptions options);
 
@@ -91,7 +92,7 @@ public interface QueueService {
      *
      * @param queue the queue's name
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<QueueStatus> statusAsync(String queue, CallOptions options);
 
@@ -143,7 +144,7 @@ public interface QueueService {
      *
      * @param queue the queue's name
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<Long> purgeAsync(String queue, CallOptions options);
 
@@ -165,7 +166,7 @@ public interface QueueService {
     CompletableFuture<Void> dropAsync(String queue, CallOptions options);
 
     /**
-     * Stops the deliveries of a queue; it takes messages all the while.
+     * Stops the deliveries of a queue. The queue still accepts messages.
      *
      * @param queue the queue's name
      * @throws NoSuchQueueException if there is no such queue
@@ -208,7 +209,7 @@ public interface QueueService {
      * @param to the other queue; created if need be
      * @param max the most messages; 0 for all
      * @param options how the call is made
-     * @return what the blocking form returns
+     * @return a future of the blocking form's result
      */
     CompletableFuture<Long> redriveAsync(String queue, String to, int max, CallOptions options);
 
@@ -241,7 +242,7 @@ public interface QueueService {
      */
     record QueuePage(List<QueueStatus> queues, String next) {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param queues in the order of their names
          * @param next the name behind which the next page begins
@@ -260,7 +261,7 @@ public interface QueueService {
      */
     record MessagePage(List<ClientMessage> messages, String next) {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param messages in the order in which they would come, without receipts
          * @param next where the next page begins

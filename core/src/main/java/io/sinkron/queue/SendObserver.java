@@ -24,7 +24,7 @@ public interface SendObserver {
      * Begins a send of one or more messages, on the sender's thread. An exception fails the send without effect.
      *
      * @param queue the queue's name
-     * @param headers takes headers for the messages. A header is left out where the message has one of that name, or
+     * @param headers accepts headers for the messages. A header is left out where the message has one of that name, or
      *     where it exceeds the limits of headers. A send with an idempotency key gets none, since its repetition must
      *     have the same messages
      * @return gets the send's end
@@ -38,7 +38,7 @@ public interface SendObserver {
          * Is called once: on the thread of a blocking send, or as a continuation of an asynchronous one. An exception is
          * logged.
          *
-         * @param failure what the send failed with; empty if it succeeded
+         * @param failure the failure of the send; empty if it succeeded
          */
         void ended(Optional<Throwable> failure);
     }

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 @SuppressWarnings("FutureReturnValueIgnored") // the actions of whenComplete pass every ending on
 public final class Operation<T extends @Nullable Object> {
-    private static final Refusal TOO_LATE = new Refusal.Unavailable("the call's time was over before it was done", 1);
+    private static final Refusal TOO_LATE =
+            new Refusal.Unavailable("the call's deadline passed before its next step", 1);
 
     private final Port port;
     private final Callbacks callbacks;

@@ -5,7 +5,7 @@ import io.sinkron.Finding;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
-/** What transports and external stores have in common: each tells its node what is wrong with it. */
+/** The common part of transports and external stores: each reports its own troubles to its node. */
 @NullMarked
 public interface Adapter {
     /**

@@ -19,11 +19,11 @@ public interface Connection {
     /**
      * Queues a message. If the other end reads so slowly that the adapter's bound is reached, the connection is closed.
      *
-     * @param message what to say; immutable
+     * @param message the message; immutable
      */
     void send(Message message);
 
-    /** Sends what was queued. */
+    /** Sends the queued messages. */
     void flush();
 
     /**
@@ -35,7 +35,7 @@ public interface Connection {
     void reading(boolean isReading);
 
     /**
-     * Sends what was queued as far as that needs no waiting, and closes the connection. Idempotent.
+     * Sends the queued messages that need no waiting, and closes the connection. Idempotent.
      *
      * @param reason for this end's {@link Listener#closed}
      */
@@ -56,7 +56,7 @@ public interface Connection {
     }
 
     /**
-     * Takes what happens to connections. It is called from the transport's threads, for each connection in order, and
+     * Receives the events of connections. It is called from the transport's threads, for each connection in order, and
      * returns at once.
      */
     interface Listener {
@@ -68,16 +68,16 @@ public interface Connection {
         void opened(Connection connection);
 
         /**
-         * Takes a message. {@link #receivedAll} follows soon, on the same thread.
+         * Receives a message. {@link #receivedAll} follows soon, on the same thread.
          *
          * @param connection where it arrived
-         * @param message what the other end said
+         * @param message the message
          * @param bytes its encoded size, by which the receiver bounds what it holds
          */
         void received(Connection connection, Message message, int bytes);
 
         /**
-         * Tells that bytes of a long message flow, in either direction. The node then doesn't take the other end for
+         * Tells that bytes of a long message flow, in either direction. The node then doesn't consider the other end
          * silent. A transport for slow links should call it several times a second while that lasts.
          *
          * @param connection where the bytes flow
@@ -88,7 +88,8 @@ public interface Connection {
         void receivedAll();
 
         /**
-         * Tells once that a connection has ended, whoever ended it. A client also learns so of one that never opened.
+         * Reports once that a connection has ended, whichever side ended it. A client also learns so of one that never
+         * opened.
          *
          * @param connection the connection
          * @param reason the cause, for people, such as a refused handshake

@@ -16,7 +16,7 @@ import java.util.List;
  */
 public interface Disk extends AutoCloseable {
     /**
-     * Takes the directory for this process, until {@link #close}.
+     * Locks the directory for this process, until {@link #close}.
      *
      * @throws IOException if another process (or another store in this one) has it; the message names the directory
      */
@@ -40,7 +40,7 @@ public interface Disk extends AutoCloseable {
     File open(String name, boolean create) throws IOException;
 
     /**
-     * Gives a file a new name in one atomic step, replacing what had that name.
+     * Gives a file a new name in one atomic step, replacing any file of that name.
      *
      * @param from the name that the file has
      * @param to the name that it gets
@@ -49,17 +49,17 @@ public interface Disk extends AutoCloseable {
     void rename(String from, String to) throws IOException;
 
     /**
-     * Removes a file if it is there.
+     * Removes a file if it exists.
      *
      * @param name the file's name
-     * @throws IOException if it is there and can't be removed
+     * @throws IOException if it exists and can't be removed
      */
     void delete(String name) throws IOException;
 
     /**
      * Makes all names of the directory durable.
      *
-     * @throws IOException if that fails; which names are there after a crash is then unknown
+     * @throws IOException if that fails; which names exist after a crash is then unknown
      */
     void forceDirectory() throws IOException;
 
@@ -116,8 +116,7 @@ public interface Disk extends AutoCloseable {
         /**
          * Makes content and size durable (fdatasync where the platform has it).
          *
-         * @throws IOException if that fails; what was not forced before is then unknown, and must not be relied
-         *     on
+         * @throws IOException if that fails; the content that was not forced before is then unknown
          */
         void force() throws IOException;
 

@@ -21,7 +21,7 @@ public record HardState(long term, Optional<NodeId> votedFor, long identity, lon
      * Rejects a missing part and a negative term.
      *
      * @param term the current term, 0 before the first election
-     * @param votedFor who got this node's vote in that term, if anybody
+     * @param votedFor the node that got this node's vote in that term, if any
      * @param identity which server this disk is, in the group's membership: negative for a founding member,
      *     otherwise the incarnation in which the disk was first written to
      * @param cluster the random id of the cluster that this disk belongs to

@@ -5,8 +5,8 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * One write to the log, in this order: the hard state, the truncation, the entries. After a crash all of it is there or
- * nothing.
+ * One write to the log, in this order: the hard state, the truncation, the entries. A crash keeps all of it or none of
+ * it.
  *
  * @param hardState the new hard state, if it changed
  * @param truncateFrom the first index to remove, or 0 for none; a durable record of its own, so that removed entries never rise again
@@ -14,7 +14,7 @@ import java.util.Optional;
  */
 public record LogBatch(Optional<HardState> hardState, long truncateFrom, List<LogEntry> entries) {
     /**
-     * Takes an immutable copy of the entries.
+     * Makes an immutable copy of the entries.
      *
      * @param hardState the new hard state, if it changed
      * @param truncateFrom the first index to remove, or 0 for none

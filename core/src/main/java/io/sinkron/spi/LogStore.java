@@ -16,16 +16,16 @@ import java.util.Optional;
  */
 public interface LogStore extends AutoCloseable {
     /**
-     * Opens what is there and starts a new incarnation, which is durable on return.
+     * Opens the stored log and starts a new incarnation, which is durable on return.
      *
-     * @return what a restarted Raft begins with
+     * @return the state with which a restarted Raft begins
      * @throws IOException if the store is in use by another process, damaged (the message names file and offset) or unreadable
      */
     Recovered recover() throws IOException;
 
     /**
      * Writes a batch behind all earlier ones. It isn't durable before the next {@link #sync}; a crash before that keeps any prefix
-     * of the batches: each is there as a whole after a restart, or nothing of it is.
+     * of the batches: after a restart, each batch is complete or absent.
      *
      * @param batch what to write; may be empty
      * @throws NoRoomException if the disk is full: nothing was written, and the store goes on
@@ -46,7 +46,7 @@ public interface LogStore extends AutoCloseable {
      *
      * <p>An error of the sink leaves the store as it is: nothing that it has promised hangs on an unfinished snapshot.
      *
-     * @return takes the state piece by piece; the caller finishes or discards it
+     * @return a writer that accepts the state piece by piece; the caller finishes or discards it
      * @throws IOException if it can't be begun
      */
     default SnapshotSink newSnapshot() throws IOException {
@@ -122,7 +122,7 @@ public interface LogStore extends AutoCloseable {
             List<LogEntry> memberships,
             List<LogEntry> entries) {
         /**
-         * Takes an immutable copy of the entries.
+         * Makes an immutable copy of the entries.
          *
          * @param incarnation this start's number, from 1, greater than that of every earlier start on this data
          * @param hardState the last durable hard state
@@ -141,7 +141,7 @@ public interface LogStore extends AutoCloseable {
         }
 
         /**
-         * Creates what a store held whose log is short enough to be handed over as a whole.
+         * Creates the recovered state of a store whose log is short enough to be passed as a whole.
          *
          * @param incarnation this start's number, from 1
          * @param hardState the last durable hard state
@@ -162,14 +162,17 @@ public interface LogStore extends AutoCloseable {
         }
     }
 
-    /** The disk has no room for what was to be written. Nothing was written, and the store goes on: the same call can be made again when there is room. */
+    /**
+     * The disk has no room for a write. Nothing was written, and the store goes on: the same call can be made again
+     * when there is room.
+     */
     final class NoRoomException extends IOException {
         private static final long serialVersionUID = 1L;
 
         /**
          * Creates the exception.
          *
-         * @param message what there is no room for, where, and how much is needed
+         * @param message names the write, the place, and the room that it needs
          */
         public NoRoomException(String message) {
             super(message);

@@ -1,6 +1,8 @@
 package io.sinkron.spi;
 
-/** Bytes from outside that are not what they should be. The message names what was found, what was allowed, and where. */
+/**
+ * Reports received or stored bytes that are malformed. The message names what was found, what was allowed, and where.
+ */
 public final class MalformedMessageException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -29,7 +29,8 @@ public sealed interface MemoryOp {
 
     /**
      * Stores a value if its version is greater than the stored one. An older or equal version changes nothing and is answered like a success, with the
-     * stored version: memory has it, or something newer. An absent key takes any version. Doesn't raise the fence: a lost writer's backups are stored before the next
+     * stored version: memory has it, or something newer. An absent key accepts any version. Doesn't raise the fence: a
+     * lost writer's backups are stored before the next
      * view is active.
      *
      * @param key the key to write

@@ -54,7 +54,7 @@ public final class MemorySnapshot implements SnapshotContent {
         return Bytes.wrap(read);
     }
 
-    /** Does nothing: memory is freed once nobody refers to it. */
+    /** Does nothing: memory is freed once nothing refers to it. */
     @Override
     public void close() {}
 

@@ -85,7 +85,7 @@ public interface MemoryStore extends Adapter, AutoCloseable {
      */
     record Page(List<Bytes> keys, String cursor) {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param keys in any order
          * @param cursor where to go on
@@ -97,7 +97,8 @@ public interface MemoryStore extends Adapter, AutoCloseable {
 
     /**
      * Names the server that has given the newest answers; asked for after each of them. Another name than before says that acknowledged writes may be missing there, after a fail-over or a restart.
-     * The cluster then begins a new view, so that no version of a key is given twice. A store that never loses what it has acknowledged has one name, such as this empty one.
+     * The cluster then begins a new view, so that no version of a key is given twice. A store that never loses
+     * acknowledged writes has one name, such as this empty one.
      *
      * @return the server's name; only whether it changes counts
      */

@@ -22,7 +22,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public record MemoryUpkeep(long epoch, long horizon, List<Bytes> spared, String cache, boolean onlyLoaded, int limit) {
     /**
-     * Takes an immutable copy.
+     * Makes an immutable copy.
      *
      * @param epoch the epoch of the active view
      * @param horizon the version up to which dead keys are forgotten; 0 for none

@@ -22,7 +22,7 @@ public record MemoryUsage(List<CacheUse> caches, Dead dead, List<Entry> oldest, 
     public static final MemoryUsage UNKNOWN = new MemoryUsage(List.of(), Dead.NONE, List.of(), 0, Long.MAX_VALUE);
 
     /**
-     * Takes immutable copies.
+     * Makes immutable copies.
      *
      * @param caches the caches that have entries or a descriptor
      * @param dead the tombstones that a horizon would remove

@@ -83,7 +83,7 @@ public record MemoryValue(long version, boolean deleted, Bytes value, long expir
     }
 
     /**
-     * Takes an immutable copy of the list.
+     * Makes an immutable copy of the list.
      *
      * @param version grows with every write of the key, below 2^53
      * @param deleted whether this is a tombstone
@@ -101,7 +101,7 @@ public record MemoryValue(long version, boolean deleted, Bytes value, long expir
      *
      * @param key the idempotency key
      * @param fingerprint a hash of the request
-     * @param version what the write was answered with
+     * @param version the version in the answer to the write
      * @param deleted for a delete: whether there was something to delete
      * @param atMillis when it was done, in cluster time; forgotten after 5 minutes
      */

@@ -3,7 +3,7 @@ package io.sinkron.spi;
 import java.nio.ByteBuffer;
 
 /**
- * Marks what one node says to another. Each package of machines owns its messages as records and the codec in {@code wire}
+ * Marks the messages between nodes. Each package of machines owns its messages as records and the codec in {@code wire}
  * knows them all. Immutable.
  */
 public interface Message {

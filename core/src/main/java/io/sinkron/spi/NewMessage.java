@@ -13,7 +13,7 @@ import java.util.TreeMap;
 /**
  * A message to be put into a queue.
  *
- * @param body what it says
+ * @param body the content
  * @param headers names and texts, kept in the order of the names
  * @param priority 0 to 9, 9 is delivered first
  * @param delayMillis how long it stays hidden at first
@@ -35,9 +35,9 @@ public record NewMessage(
     private static final int OVERHEAD_BYTES = 64;
 
     /**
-     * Takes a sorted copy of the headers.
+     * Makes a sorted copy of the headers.
      *
-     * @param body what it says
+     * @param body the content
      * @param headers names and texts, kept in the order of the names
      * @param priority 0 to 9, 9 is delivered first
      * @param delayMillis how long it stays hidden at first

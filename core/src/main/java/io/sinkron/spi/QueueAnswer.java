@@ -33,7 +33,7 @@ public sealed interface QueueAnswer extends Answer {
      */
     record Enqueued(List<Item> items) implements QueueAnswer {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param items one for each message
          */
@@ -69,7 +69,7 @@ public sealed interface QueueAnswer extends Answer {
      */
     record Received(List<Delivery> deliveries, long nextDueMillis, boolean movesPending) implements QueueAnswer {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param deliveries the messages
          * @param nextDueMillis in how many milliseconds something becomes due
@@ -93,7 +93,7 @@ public sealed interface QueueAnswer extends Answer {
      */
     record Acked(int count, List<String> stale) implements QueueAnswer {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param count how many were removed
          * @param stale the receipts that name no open delivery: it has timed out, or was settled before
@@ -112,7 +112,7 @@ public sealed interface QueueAnswer extends Answer {
      */
     record Returned(int count, List<String> stale, boolean movesPending) implements QueueAnswer {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param count how many were given back
          * @param stale the receipts that name no open delivery
@@ -131,7 +131,7 @@ public sealed interface QueueAnswer extends Answer {
      */
     record Extended(int count, List<String> stale) implements QueueAnswer {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param count how many were extended
          * @param stale the receipts that name no open delivery
@@ -158,7 +158,7 @@ public sealed interface QueueAnswer extends Answer {
      */
     record Peeked(List<Delivery> messages, Optional<QueueOp.Place> next) implements QueueAnswer {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param messages the messages of this page, without receipts
          * @param next where the next page begins
@@ -233,7 +233,7 @@ public sealed interface QueueAnswer extends Answer {
      */
     record Moves(List<Move> moves) implements QueueAnswer {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param moves the messages, with what the other queue is to store
          */
@@ -381,7 +381,7 @@ public sealed interface QueueAnswer extends Answer {
      * The store knows another owner: nothing was done. A greater epoch means that the caller was replaced; a lower one that the store lost
      * its last writes or that the queue wasn't claimed.
      *
-     * @param storedEpoch what the store has, 0 for none
+     * @param storedEpoch the epoch that the store has, 0 for none
      */
     record StaleEpoch(long storedEpoch) implements QueueAnswer, Refusal {
         @Override

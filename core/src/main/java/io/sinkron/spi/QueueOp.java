@@ -17,7 +17,8 @@ public sealed interface QueueOp {
     int PAGE_BYTES = 1 << 20;
 
     /**
-     * Takes the queue for the epoch of the call: done if the stored epoch is lower or equal (a claim whose answer was lost is repeated),
+     * Claims the queue for the epoch of the call: done if the stored epoch is lower or equal (a claim whose answer was
+     * lost is repeated),
      * refused with {@link QueueAnswer.StaleEpoch} if it is greater. The only operation that may change the stored epoch. It doesn't
      * create the queue.
      */
@@ -39,7 +40,7 @@ public sealed interface QueueOp {
      */
     record Enqueue(List<NewMessage> messages, Optional<Remember> remember, Bytes nonce) implements QueueOp {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param messages 1 to 1 000
          * @param remember with it, a repetition gets the first answer and no second effect
@@ -53,7 +54,7 @@ public sealed interface QueueOp {
     }
 
     /**
-     * Delivers up to {@code max} messages, after it has made ready what is due. An unknown queue gives none.
+     * Delivers up to {@code max} messages, after it has made the due messages ready. An unknown queue gives none.
      *
      * @param max 1 to 1 000
      * @param visibilityMillis how long the deliveries stay invisible; 0 for the queue's own timeout
@@ -107,7 +108,7 @@ public sealed interface QueueOp {
      */
     record Ack(List<String> receipts, boolean isRepeated) implements QueueOp {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param receipts of deliveries that are still open
          * @param isRepeated whether an earlier attempt may have removed the messages
@@ -140,7 +141,7 @@ public sealed interface QueueOp {
     record Nack(List<String> receipts, long delayMillis, boolean deadLetter, String reason, boolean isPostponed)
             implements QueueOp {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param receipts of deliveries that are still open
          * @param delayMillis 0 to 30 days
@@ -166,7 +167,7 @@ public sealed interface QueueOp {
     }
 
     /**
-     * Lets deliveries stay invisible for so long from now on, and confirms those that were only
+     * Keeps deliveries invisible for this time from now on, and confirms those that were only
      * {@link Receive.Kind#RESERVING reserved}.
      *
      * @param receipts of deliveries that are still open; others are answered as stale
@@ -174,7 +175,7 @@ public sealed interface QueueOp {
      */
     record Extend(List<String> receipts, long visibilityMillis) implements QueueOp {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param receipts of deliveries that are still open
          * @param visibilityMillis how long from now, 1 000 to 43 200 000
@@ -185,7 +186,7 @@ public sealed interface QueueOp {
     }
 
     /**
-     * Makes ready what is due, ends deliveries that timed out, drops what has expired.
+     * Makes due messages ready, ends deliveries that have timed out, and drops expired messages.
      *
      * @param limit the most messages to touch
      */
@@ -246,7 +247,7 @@ public sealed interface QueueOp {
     record Drop() implements QueueOp {}
 
     /**
-     * Stops or resumes deliveries. The queue takes messages all the while.
+     * Stops or resumes deliveries. The queue still accepts messages.
      *
      * @param paused whether to stop them
      */
@@ -258,21 +259,23 @@ public sealed interface QueueOp {
      *
      * @param to the other queue's name
      * @param max 0 for all
-     * @param through the sequence of the last message that may be taken, as the step before has answered it: what is enqueued between the steps stays. 0
+     * @param through the sequence of the last message that may be taken, from the answer to the step before. Messages
+     *     that are enqueued between the steps stay. 0
      *     for the last one that is stored now
-     * @param ids takes only those of these messages that are ready, in this one step; empty for all. At most {@link #MAX_STEP}
+     * @param ids selects only those of these messages that are ready, in this one step; empty for all. At most
+     *     {@link #MAX_STEP}
      */
     record Redrive(String to, int max, long through, List<String> ids) implements QueueOp {
         /** The most messages that one operation marks. */
         public static final int MAX_STEP = 500;
 
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param to the other queue's name
          * @param max 0 for all
          * @param through the sequence of the last message that may be taken
-         * @param ids takes only those of these messages that are ready, in this one step
+         * @param ids selects only those of these messages that are ready, in this one step
          */
         public Redrive {
             ids = List.copyOf(ids);
@@ -289,7 +292,7 @@ public sealed interface QueueOp {
         }
 
         /**
-         * Creates a step that takes messages by place.
+         * Creates a step that moves messages in the queue's order.
          *
          * @param to the other queue's name
          * @param max the most messages; 0 for all
@@ -300,7 +303,7 @@ public sealed interface QueueOp {
         }
 
         /**
-         * Creates the one step that takes selected messages.
+         * Creates the one step that moves selected messages.
          *
          * @param to the other queue's name
          * @param ids the messages' ids here, 1 to {@link #MAX_STEP}; those that aren't ready stay
@@ -345,7 +348,7 @@ public sealed interface QueueOp {
      */
     record ForgetMoves(List<String> ids) implements QueueOp {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param ids the messages' ids here
          */
@@ -361,7 +364,7 @@ public sealed interface QueueOp {
      */
     record Settle(List<Bytes> nonces) implements QueueOp {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy.
          *
          * @param nonces as {@link Enqueue#nonce} named them
          */

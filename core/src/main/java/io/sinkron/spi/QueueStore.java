@@ -11,27 +11,31 @@ import java.util.concurrent.CompletionStage;
  * epoch of the call <em>equals</em> it, in the same atomic step, and is otherwise answered with {@link QueueAnswer.StaleEpoch}: a greater
  * stored epoch means a newer owner, a lower one that the store lost writes.
  *
- * <p><b>Failure.</b> The returned stage fails with {@link StoreException} only: {@link StoreException#isMaybeApplied()} says whether the operation may have been done. It never fails for what an operation asks: that is an answer.
+ * <p><b>Failure.</b> The returned stage fails with {@link StoreException} only: {@link StoreException#isMaybeApplied()}
+ * says whether the operation may have been done. An operation that is refused doesn't fail the future; its refusal is
+ * an answer.
  *
  * <p><b>Late calls.</b> A call that failed as "maybe applied" may still be under way, for instance in a connection that broke. The store may do it until
  * it does a later call for the same queue, and never after: the caller repeats a removal, and its first copy must not remove what was stored since. An
  * epoch doesn't tell the two copies apart, so the adapter numbers its calls beside it.
  *
- * <p>Thread-safe. Bounded: what exceeds the adapter's bound of outstanding calls fails at once, not applied.
+ * <p>Thread-safe. A call beyond the adapter's limit of outstanding calls fails at once, and is not applied.
  */
 public interface QueueStore extends Adapter, AutoCloseable {
     /**
      * Asks whether this store belongs to the cluster; a store without an owner belongs to it from now on. Nothing else is asked of the store before it has agreed.
      *
      * @param clusterId the random number that the cluster got when it was founded
-     * @return fails with a {@link StoreException} if the store keeps what belongs to another cluster, saying what to do, or if it can't be asked
+     * @return fails with a {@link StoreException} that names the remedy if the store has another cluster's data, or if
+     *     it can't be asked
      */
     default CompletionStage<Void> belongsTo(long clusterId) {
         return CompletableFuture.completedFuture(null);
     }
 
     /**
-     * Takes the cluster's feature level, before the first {@link #execute} and whenever it has risen. From level 2 on no
+     * Receives the cluster's feature level, before the first {@link #execute} and whenever it has risen. From level 2
+     * on no
      * node of release 0.1.0 uses the store, and a store may keep one epoch for many queues that don't exist, the highest
      * of theirs, so that a dropped queue leaves nothing. An owner with a lower epoch then claims its queue again. Must
      * not block.

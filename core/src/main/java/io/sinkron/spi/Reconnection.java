@@ -16,16 +16,16 @@ public final class Reconnection {
     /** The longest pause between two attempts. */
     public static final long MAX_PAUSE_NANOS = 1_000_000_000;
 
-    /** A connection that lasted for so long was a good one: after it the pauses begin anew. */
+    /** A connection that has lasted this long counts as good, and resets the pauses between attempts. */
     public static final long STEADY_NANOS = 5_000_000_000L;
 
     private static final int MAX_DOUBLINGS = 7;
 
     /** The outcome of a call on a connection, or of a look at it. */
     public enum Sign {
-        /** The server has done the call, or has refused it for what it asks. */
+        /** The server has done the call, or has refused it for its content. */
         SERVES,
-        /** The server takes no writes: it is a replica, is starting, or has lost its own replicas. */
+        /** The server accepts no writes: it is a replica, is starting, or has lost its own replicas. */
         REFUSES,
         /** A call had no answer in its time. */
         SILENT,
@@ -43,7 +43,7 @@ public final class Reconnection {
     public Reconnection() {}
 
     /**
-     * Takes note of a new connection, to a server that takes writes.
+     * Records a new connection, to a server that accepts writes.
      *
      * @param now the time in nanoseconds of a monotonic clock
      */
@@ -53,7 +53,7 @@ public final class Reconnection {
     }
 
     /**
-     * Takes note of what the connection has shown.
+     * Records an observation of the connection.
      *
      * @param sign what was seen
      * @param now the time in nanoseconds of a monotonic clock

@@ -34,7 +34,7 @@ public sealed interface SnapshotStep {
     record Finish(long file, long index, long term, long stampMillis, Bytes config) implements SnapshotStep {}
 
     /**
-     * Give up what was written of it.
+     * Discards its written part.
      *
      * @param file the snapshot's number
      */

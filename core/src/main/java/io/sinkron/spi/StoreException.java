@@ -51,7 +51,7 @@ public final class StoreException extends Exception {
         return new StoreException(message, maybeApplied, false, true);
     }
 
-    /** {@return whether the store answers, but has no memory left for what was asked} */
+    /** {@return whether the store answers, but has no memory left for the call} */
     public boolean isFull() {
         return isFull;
     }

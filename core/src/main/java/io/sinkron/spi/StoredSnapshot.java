@@ -32,7 +32,8 @@ public record StoredSnapshot(long index, long term, long stampMillis, Bytes conf
     }
 
     /**
-     * Takes the state of a snapshot piece by piece. One thread uses it, which may be another one than the log's. After {@link #finish}, {@link #discard} or an
+     * Accepts the state of a snapshot piece by piece. One thread uses it, which may be another one than the log's.
+     * After {@link #finish}, {@link #discard} or an
      * exception it must not be used any more, but for {@code discard}.
      */
     public interface SnapshotSink {
@@ -57,7 +58,7 @@ public record StoredSnapshot(long index, long term, long stampMillis, Bytes conf
         StoredSnapshot finish(long index, long term, long stampMillis, Bytes config) throws IOException;
 
         /**
-         * Gives up what was appended, and frees it. Without effect after {@link #finish}. Idempotent.
+         * Discards the appended pieces. Without effect after {@link #finish}. Idempotent.
          *
          * @throws IOException if it can't be removed from the disk; the next start of the node does so
          */

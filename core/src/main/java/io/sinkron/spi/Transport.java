@@ -28,17 +28,18 @@ public interface Transport extends Adapter, AutoCloseable {
     void start(Context context) throws IOException;
 
     /**
-     * Queues a message for a peer. Called by one thread at a time; never blocks and never throws for the state of a peer: what
-     * can't be queued within the adapter's bound is dropped and counted.
+     * Queues a message for a peer. Called by one thread at a time; never blocks and never throws for the state of a
+     * peer: a message beyond the adapter's limit is dropped and counted.
      *
      * @param to the peer; a message to an unknown node is dropped and counted
-     * @param message what to say; immutable
+     * @param message the message; immutable
      */
     void send(NodeId to, Message message);
 
     /**
      * Tells the group's members as this node knows them, itself among them or not, and where each listens. Called by the thread that sends, at the
-     * start and after each change; doesn't block and doesn't throw for what an address says. Before the first call, and as long as there are no
+     * start and after each change; doesn't block and doesn't throw for a malformed address. Before the first call, and
+     * as long as there are no
      * members in it (a node that joins has heard of none yet), the adapter talks to the nodes that it was configured with.
      *
      * <p>The members are not all that is heard: a node that names this cluster's id belongs to it, though this node may not know of it yet or any more, and must be
@@ -104,32 +105,32 @@ public interface Transport extends Adapter, AutoCloseable {
     }
 
     /**
-     * Begins to connect a client to a member. Doesn't block, and doesn't throw for what the address says: the listener
+     * Begins to connect a client to a member. Doesn't block, and doesn't throw for a malformed address: the listener
      * learns later, never within this call, that the connection has opened or why it has not.
      *
-     * @param address as {@link #peers} takes it. Of a name with several addresses, one is tried after the other,
+     * @param address in the form of {@link #peers}. Of a name with several addresses, one is tried after the other,
      *     beginning with a random one
-     * @return the connection, which takes messages once it has opened
+     * @return the connection, which accepts messages once it has opened
      */
     default Connection connect(String address) {
         throw new UnsupportedOperationException(getClass().getName() + " has no connections for clients");
     }
 
-    /** Ends a turn of the event loop: what was queued since the last one goes out, one flush a peer. */
+    /** Ends a turn of the event loop: the messages queued since the last turn go out, with one flush for each peer. */
     void flush();
 
     /** Stops delivering and frees sockets and threads. Idempotent; blocks until done, a few seconds at most. */
     @Override
     void close();
 
-    /** Takes what arrives; called from the transport's threads, and returns at once. */
+    /** Receives messages on the transport's threads. Each method returns at once. */
     interface Receiver {
         /**
-         * Takes a message. Must not block.
+         * Receives a message. Must not block.
          *
          * @param from the sender, as the handshake proved it
          * @param incarnation which start of the sender
-         * @param message what it said
+         * @param message the message
          */
         void received(NodeId from, long incarnation, Message message);
 
@@ -139,7 +140,7 @@ public interface Transport extends Adapter, AutoCloseable {
          *
          * @param from the sender, as the handshake proved it
          * @param incarnation which start of the sender
-         * @param message what it said
+         * @param message the message
          */
         default void receivedMore(NodeId from, long incarnation, Message message) {
             received(from, incarnation, message);
@@ -161,7 +162,7 @@ public interface Transport extends Adapter, AutoCloseable {
          * A connection shows that a node listens at this address, which others may use as well.
          *
          * @param node the node, this one included
-         * @param address as {@link Transport#peers} takes it
+         * @param address in the form of {@link Transport#peers}
          */
         default void reached(NodeId node, String address) {}
 

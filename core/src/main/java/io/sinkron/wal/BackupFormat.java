@@ -75,7 +75,7 @@ public final class BackupFormat {
         DataInputStream in = new DataInputStream(backup);
         try {
             if (in.readLong() != MAGIC) {
-                throw new IOException("this is no Sinkron backup, or one of a newer release");
+                throw new IOException("this is not a Sinkron backup, or it is from a newer release");
             }
             Head head = new Head(
                     in.readLong(),

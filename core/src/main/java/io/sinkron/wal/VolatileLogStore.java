@@ -46,7 +46,7 @@ public final class VolatileLogStore implements LogStore {
     @Override
     public Recovered recover() throws IOException {
         if (recovered) {
-            throw new IllegalStateException("recover() comes first and once");
+            throw new IllegalStateException("call recover() once, before any other method");
         }
         recovered = true;
         return new Recovered(incarnation, HardState.INITIAL, Optional.empty(), List.of());

@@ -37,7 +37,8 @@ public record Acknowledge(boolean isFsynced, int replicas) {
     }
 
     /**
-     * So many replicas have it in memory ({@code WAIT}). That makes a loss at a fail-over unlikely, not impossible.
+     * This number of replicas has the write in memory ({@code WAIT}). That makes a loss at a fail-over unlikely, not
+     * impossible.
      *
      * @param replicas from 1 to 10
      * @return the guarantee

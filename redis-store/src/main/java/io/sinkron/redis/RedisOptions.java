@@ -9,7 +9,8 @@ import java.util.regex.Pattern;
  *
  * @param prefix begins every key, so that clusters can share a Redis; 1 to 64 letters, digits, {@code . _ : -}; {@code sinkron}
  * @param connectTimeout how long the first connection may take, and each reconnection; 10 ms to 5 min; 5 s
- * @param commandTimeout after so long a call fails as "maybe applied": Redis may still do it; 10 ms to 5 min; 2 s
+ * @param commandTimeout the time after which a call fails with an unknown outcome: Redis may still do it; 10 ms to 5
+ *     min; 2 s
  * @param maxOutstanding the most commands under way on one connection: more are refused at once; 1 to 1 000 000; 4 096
  * @param maxBatchOperations the most operations in one script call, as other callers wait that long; 1 to 1 000; 128, below a millisecond
  * @param maxBatchBytes the most bytes of arguments in one script call, unless one operation alone is longer; 1 KiB to 64 MiB; 256 KiB
@@ -50,7 +51,7 @@ public record RedisOptions(
      *
      * @param prefix begins every key, so that clusters can share a Redis
      * @param connectTimeout how long the first connection may take, and each reconnection
-     * @param commandTimeout after so long a call fails as "maybe applied": Redis may still do it
+     * @param commandTimeout the time after which a call fails with an unknown outcome: Redis may still do it
      * @param maxOutstanding the most commands under way on one connection: more are refused at once
      * @param maxBatchOperations the most operations in one script call, as other callers wait that long
      * @param maxBatchBytes the most bytes of arguments in one script call, unless one operation alone is longer
@@ -106,7 +107,7 @@ public record RedisOptions(
      * Returns these options with other timeouts.
      *
      * @param newConnectTimeout how long a connection may take, 10 ms to 5 min
-     * @param newCommandTimeout after so long a call fails as "maybe applied", 10 ms to 5 min
+     * @param newCommandTimeout the time after which a call fails with an unknown outcome, 10 ms to 5 min
      * @return the changed copy
      */
     public RedisOptions withTimeouts(Duration newConnectTimeout, Duration newCommandTimeout) {

@@ -69,7 +69,7 @@ public final class RedisStores implements AutoCloseable {
     }
 
     /**
-     * Connects, and looks at how well Redis keeps what it is given.
+     * Connects, and checks whether Redis's settings keep acknowledged writes.
      *
      * @param uri such as {@code redis://user:password@host:6379/0}, {@code rediss://…} for TLS,
      *     {@code redis-sentinel://…}; its parameter {@code acknowledge} ({@code memory}, {@code replicated(2)},
@@ -77,7 +77,7 @@ public final class RedisStores implements AutoCloseable {
      *     files. {@code sentinelUsername} and {@code sentinelPassword} are for Sentinels with their own credentials
      * @param options bounds and timeouts; {@link RedisOptions#DEFAULT} suits most
      * @return the stores; close both to close the connections
-     * @throws IOException if Redis isn't reachable within the connect timeout, refuses, or takes no writes (a
+     * @throws IOException if Redis isn't reachable within the connect timeout, refuses, or accepts no writes (a
      *     replica, or one that is still loading), or if a TLS file can't be used; its message is one line without the password
      * @throws IllegalArgumentException for a URI that is none
      */
@@ -88,7 +88,8 @@ public final class RedisStores implements AutoCloseable {
     /**
      * Connects for a node with a data directory, so that the node can restart while Redis is away. Once a node has served
      * with this address and prefix, the directory says so. From then on this method returns within seconds even if Redis
-     * is unreachable or refuses the password. The node then serves locks, and takes up queues and caches when Redis
+     * is unreachable or refuses the password. The node then serves locks, and begins to serve queues and caches when
+     * Redis
      * returns. With any other address it fails as {@link #connect(String, RedisOptions)} does, so a mistake shows at once.
      *
      * <pre>{@code

@@ -7,7 +7,7 @@ import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * The world as a client sees it: a part of an application that runs in the process of one node, and dies with it. Give
- * your classes what they take in production: the node, a clock, an executor, a source of chance.
+ * your classes the same dependencies as in production: the node, a clock, an executor, a random generator.
  */
 public interface ClientWorld extends World {
     /**

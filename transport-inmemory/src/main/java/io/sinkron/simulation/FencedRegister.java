@@ -9,7 +9,7 @@ import java.util.Optional;
  * It refuses the requests of a client that has lost its lock without knowing it, once a later holder has read or
  * written.
  *
- * <p>Reads take the token as well. Otherwise a late write of the former holder could come between the new holder's read
+ * <p>Reads need the token as well. Otherwise a late write of the former holder could come between the new holder's read
  * and write.
  *
  * @param <T> the value's type; immutable

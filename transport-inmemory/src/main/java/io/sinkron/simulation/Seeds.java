@@ -23,7 +23,7 @@ public final class Seeds {
     }
 
     /**
-     * Takes the seeds 1, 2, 3 and so on.
+     * Selects the seeds 1, 2, 3 and so on.
      *
      * @param count how many, from 1
      * @return the seeds
@@ -33,7 +33,7 @@ public final class Seeds {
     }
 
     /**
-     * Takes seeds in a row, such as those behind the ones that were run yesterday.
+     * Selects consecutive seeds, such as those after the seeds of an earlier run.
      *
      * @param first the first one
      * @param count how many, from 1
@@ -41,13 +41,13 @@ public final class Seeds {
      */
     public static Seeds range(long first, int count) {
         if (count < 1) {
-            throw new IllegalArgumentException("count is " + count + ", allowed is from 1");
+            throw new IllegalArgumentException("count is " + count + ", it must be at least 1");
         }
         return new Seeds(LongStream.range(first, first + count).boxed().toList(), NOWHERE);
     }
 
     /**
-     * Takes these seeds.
+     * Selects these seeds.
      *
      * @param seeds one or more
      * @return the seeds

@@ -13,7 +13,7 @@ public final class SimulationFailure extends AssertionError {
 
     /**
      * @param drawing where the story's page is, in words
-     * @param cause what was thrown; null if nothing was
+     * @param cause the exception that caused it; null for none
      */
     SimulationFailure(Story story, String drawing, Throwable cause) {
         super(story.text() + drawing, cause);

@@ -23,7 +23,7 @@ public final class Story {
     private final List<Entry> entries;
 
     /**
-     * @param headline what is broken, and by how little
+     * @param headline names the broken invariant and the size of the shortened run
      * @param lanes the nodes, each followed by its clients
      * @param entries in any order; those of one instant in the order of their beginning
      */

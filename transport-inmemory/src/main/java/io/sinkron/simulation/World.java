@@ -11,7 +11,7 @@ import java.util.random.RandomGenerator;
  * <p>Not thread-safe, and needn't be: in a simulation one thread runs at a time.
  */
 public interface World {
-    /** {@return the correct wall clock; it moves only while everybody waits} */
+    /** {@return the correct wall clock; it moves only while all threads wait} */
     InstantSource clock();
 
     /** {@return how much virtual time has passed since the run began} */
@@ -37,7 +37,7 @@ public interface World {
      * fail by it.
      *
      * @param name for the story of a failure, such as {@code database}
-     * @return a way that takes a few milliseconds, and in runs with broken links sometimes fails
+     * @return a connection whose calls take a few milliseconds, and in runs with broken links sometimes fails
      */
     Remote remote(String name);
 }

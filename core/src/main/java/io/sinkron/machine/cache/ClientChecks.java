@@ -108,7 +108,7 @@ final class ClientChecks {
         } else if (!isDescriptor && change instanceof Change.TakeBack) {
             return null;
         }
-        return new BadRequest("change", change.getClass().getSimpleName() + " is no change of this line");
+        return new BadRequest("change", change.getClass().getSimpleName() + " is not a valid change of this line");
     }
 
     /** Whether the change of a descriptor keeps its generation and its codecs. */

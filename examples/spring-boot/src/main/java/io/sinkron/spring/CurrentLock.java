@@ -37,8 +37,8 @@ public final class CurrentLock {
     }
 
     /**
-     * Returns the lock of the innermost such method. Don't close it. Code that continues on another thread must take
-     * it along.
+     * Returns the lock of the innermost such method. Don't close it. Code that continues on another thread must pass it
+     * along.
      *
      * @return the lock
      * @throws IllegalStateException if no such method runs on this thread
@@ -47,7 +47,7 @@ public final class CurrentLock {
         CurrentLock current = INNERMOST.get();
         if (current == null) {
             throw new IllegalStateException("No @WithLock or @RunOnce method holds a lock on this thread."
-                    + " Call the method through its bean: a call from within the same class takes no lock");
+                    + " Call the method through its bean: a call from within the same class acquires no lock");
         }
         return current.handle;
     }

@@ -30,7 +30,7 @@ import org.springframework.messaging.handler.annotation.Headers;
  * that the properties name. Without one it counts as a failure, because another version of the application may
  * be able to read it.
  *
- * <p>All texts take placeholders and <code>#{…}</code> expressions. An empty one leaves the default of
+ * <p>All texts accept placeholders and <code>#{…}</code> expressions. An empty one leaves the default of
  * {@link ConsumerOptions}. With {@code spring.threads.virtual.enabled} the method runs on virtual threads.
  */
 @NullMarked

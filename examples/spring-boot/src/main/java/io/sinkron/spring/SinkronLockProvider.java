@@ -18,7 +18,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * ShedLock's locks in Sinkron, for applications that use {@code @SchedulerLock}. The starter provides this bean if
- * ShedLock is there and the application has no other {@link LockProvider}.
+ * ShedLock is on the class path and the application has no other {@link LockProvider}.
  *
  * <p>A lock is free after {@code lockAtMostFor}, as ShedLock says, or earlier when its process has died.
  * {@code lockAtLeastFor} outlives the process, but not the time that an extension adds to it. Thread-safe.

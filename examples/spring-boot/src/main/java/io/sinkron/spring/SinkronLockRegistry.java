@@ -13,7 +13,8 @@ import org.jspecify.annotations.NullMarked;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /**
- * Spring Integration's locks in Sinkron. The starter provides this bean if Spring Integration is there and the
+ * Spring Integration's locks in Sinkron. The starter provides this bean if Spring Integration is on the class path and
+ * the
  * application has no other {@link LockRegistry}.
  *
  * <p>The locks are those of {@link LockOperations#asLock}: re-entrant, fair, and without a time to live. After a loss,

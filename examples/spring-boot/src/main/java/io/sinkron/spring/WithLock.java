@@ -22,12 +22,12 @@ import org.jspecify.annotations.NullMarked;
  *
  * <ul>
  * <li>The lock is taken before the method's transaction begins, and released after it has ended. Within a caller's
- *     transaction it is held until that one ends.
+ *     transaction it is held until the transaction ends.
  * <li>If the lock is lost, the call fails with {@link NotHolderException}, and its transaction rolls back. The lock is
  *     checked after the flush, directly before the commit; only a fencing token covers the commit itself.
  * <li>A method that returns a {@link CompletionStage} holds the lock until the stage completes. Its caller's thread
  *     waits for the lock, and each call is an owner of its own. Other methods are re-entrant for their thread.
- * <li>As with {@code @Transactional}, a call from within the same bean takes no lock.
+ * <li>As with {@code @Transactional}, a call from within the same bean acquires no lock.
  * </ul>
  *
  * @see CurrentLock

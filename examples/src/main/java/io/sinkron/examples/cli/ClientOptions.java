@@ -99,6 +99,7 @@ final class ClientOptions {
 
     private ParameterException wrong(String url) {
         return new ParameterException(
-                spec.commandLine(), "Invalid value for option '--url': '" + url + "' is no http URL, and no HOST:PORT");
+                spec.commandLine(),
+                "Invalid value for option '--url': '" + url + "' is neither an HTTP URL nor HOST:PORT");
     }
 }

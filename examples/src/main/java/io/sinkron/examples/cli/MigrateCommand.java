@@ -135,7 +135,9 @@ final class MigrateCommand implements Callable<Integer> {
         SortedMap<NodeId, Path> named = new TreeMap<>();
         for (String directory : directories) {
             int equals = directory.indexOf('=');
-            require(equals > 0, "'" + directory + "' is no ID=DIR: an old directory doesn't name its node");
+            require(
+                    equals > 0,
+                    "'" + directory + "' is not of the form ID=DIR: an old directory doesn't name its node");
             NodeId node = NodeId.of(directory.substring(0, equals));
             Path before = named.put(node, ProcessText.path(directory.substring(equals + 1)));
             require(before == null, "the node '" + node + "' appears twice");

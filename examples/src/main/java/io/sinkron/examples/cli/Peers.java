@@ -26,7 +26,7 @@ record Peers(SortedMap<NodeId, HostPort> addresses) {
             String part = OptionValues.bare(written);
             int equals = part.indexOf('=');
             if (equals < 0) {
-                throw new IllegalArgumentException("'" + part + "' is no ID=HOST:PORT");
+                throw new IllegalArgumentException("'" + part + "' is not of the form ID=HOST:PORT");
             }
             NodeId id = NodeId.of(part.substring(0, equals).strip());
             HostPort address = HostPort.parse(part.substring(equals + 1).strip());

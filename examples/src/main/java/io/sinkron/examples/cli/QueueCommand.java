@@ -355,8 +355,8 @@ final class QueueCommand {
 
     private static void expect(JsonNode answer, String done, String queue, String id) {
         if (!answer.path(done).asBoolean()) {
-            throw new CommandFailure(
-                    "queue '" + queue + "' has no message " + id + " that waits: it is handled, or with a consumer");
+            throw new CommandFailure("queue '" + queue + "' has no message " + id
+                    + " that waits: it was acknowledged, or a consumer has it");
         }
     }
 

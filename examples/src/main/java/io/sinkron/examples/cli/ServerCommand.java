@@ -377,7 +377,7 @@ final class ServerCommand implements Callable<Integer> {
                 throw new ParameterException(
                         spec.commandLine(),
                         "Invalid value for option '--http-names': '" + name
-                                + "' is no host name; it has no scheme and no port");
+                                + "' is not a host name; leave out the scheme and the port");
             }
         }
         return httpNames;

@@ -65,7 +65,9 @@ final class FaultRoutes {
             case "isolate" -> running(id).state(State.ISOLATED);
             case "pause" -> running(id).state(State.PAUSED);
             case "heal" -> running(id).state(State.RUNNING);
-            default -> throw ProblemException.badRequest("action", "Known are kill, restart, isolate, pause and heal");
+            default ->
+                throw ProblemException.badRequest(
+                        "action", "The action must be one of kill, restart, isolate, pause and heal");
         }
         Optional<String> next = id.equals(self) ? cluster.urlOfAnotherThan(self) : Optional.empty();
         return Pending.of(Response.ok(w -> w.text("node", id.value()).text("next", next.orElse(null))));

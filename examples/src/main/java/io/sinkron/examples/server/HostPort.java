@@ -16,7 +16,7 @@ public record HostPort(String host, int port) {
     public HostPort {
         Objects.requireNonNull(host, "host");
         if (host.isBlank() || port < 0 || port > MAX_PORT) {
-            throw new IllegalArgumentException("'" + host + ":" + port + "' is no HOST:PORT");
+            throw new IllegalArgumentException("'" + host + ":" + port + "' is not of the form HOST:PORT");
         }
     }
 
@@ -30,7 +30,7 @@ public record HostPort(String host, int port) {
         boolean isNumber = !port.isEmpty() && port.length() <= 5 && port.chars().allMatch(c -> c >= '0' && c <= '9');
         if (host.isEmpty() || hasStrayColon || !isNumber) {
             String help = text.contains("://") ? ": leave out the scheme" : ", such as 127.0.0.1:7401 or [::1]:7401";
-            throw new IllegalArgumentException("'" + text + "' is no HOST:PORT" + help);
+            throw new IllegalArgumentException("'" + text + "' is not of the form HOST:PORT" + help);
         }
         return new HostPort(isBracketed ? host.substring(1, host.length() - 1) : host, Integer.parseInt(port));
     }

@@ -79,7 +79,7 @@ class OldDirectoryTest {
         migrate(jar, "n1=" + old).is(1, "is not a file");
         new JarOutputStream(Files.newOutputStream(jar)).close();
         migrate(jar, "n1=" + old).is(1, "not the jar of commit bb08cdf");
-        migrate(jar, old.toString()).is(2, "is no ID=DIR");
+        migrate(jar, old.toString()).is(2, "is not of the form ID=DIR");
         migrate(jar, "n1=" + old, "n1=" + old).is(2, "appears twice");
         migrate(jar, "n1=" + old, "--redis=redis://127.0.0.1:1").is(2, "needs a --redis-prefix");
         migrate(jar, "n1=" + old, "--external=redis").is(2, "allowed are none");

@@ -26,10 +26,12 @@ import java.util.concurrent.atomic.AtomicLong;
  * network.heal();
  * }</pre>
  *
- * <p>Messages pass through the codec, as on a real wire, so that a test finds what does not survive it; {@link #passingRecords} hands them
+ * <p>Messages pass through the codec, as on a real wire, so that a test finds messages that the codec changes;
+ * {@link #passingRecords} hands them
  * over as they are, which is faster. Without faults nothing is lost or duplicated between two nodes, nor reordered within a lane.
  *
- * <p>A client takes a transport under a name of its own, and names its servers by their node names. Its connections always pass through the
+ * <p>A client gets a transport under a name of its own, and names its servers by their node names. Its connections
+ * always pass through the
  * codec. A cut makes a connection silent until {@link #heal}, and a node that stops closes its connections. Thread-safe.
  */
 public final class InMemoryNetwork {

@@ -111,7 +111,7 @@ public final class TestCluster implements AutoCloseable {
      * cluster.kill(cluster.memberOf("shop"));   // the lock stays
      * }</pre>
      *
-     * @param name a node's name that this cluster doesn't have yet; the other methods take it
+     * @param name a node's name that this cluster doesn't have yet; the other methods accept it
      * @return the client, as {@link #node} returns it from now on
      * @throws IllegalArgumentException if the name is taken or is no node's name
      */
@@ -173,7 +173,7 @@ public final class TestCluster implements AutoCloseable {
 
     private synchronized void requireClient(String name) {
         if (!clients.contains(name)) {
-            throw new IllegalArgumentException("'" + name + "' is no client; the clients are " + clients);
+            throw new IllegalArgumentException("'" + name + "' is not a client; the clients are " + clients);
         }
     }
 
@@ -201,7 +201,8 @@ public final class TestCluster implements AutoCloseable {
     public synchronized Sinkron node(String name) {
         Sinkron node = running.get(name);
         if (node == null) {
-            throw new IllegalArgumentException("no node '" + name + "' runs; running are " + running.keySet());
+            throw new IllegalArgumentException(
+                    "no node '" + name + "' runs; the running nodes are " + running.keySet());
         }
         return node;
     }
@@ -236,7 +237,8 @@ public final class TestCluster implements AutoCloseable {
     public void restart(String name) {
         synchronized (this) {
             if (!all().contains(name) || running.containsKey(name)) {
-                throw new IllegalArgumentException("'" + name + "' is no killed node; running are " + running.keySet());
+                throw new IllegalArgumentException(
+                        "'" + name + "' is not a killed node; the running nodes are " + running.keySet());
             }
             run(name);
         }

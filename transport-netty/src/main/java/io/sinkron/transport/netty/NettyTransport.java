@@ -41,7 +41,8 @@ import java.util.concurrent.atomic.AtomicReference;
  * long as it is connected itself, and {@link NettyTransportOptions#departureGraceMillis} more. A node that doesn't know the id yet must be a member, or
  * configured.
  *
- * <p>All addresses of a node that are known are tried in turn until it answers: what {@link #peers} and the node itself have said, and the configured one.
+ * <p>All addresses of a node that are known are tried in turn until it answers: those from {@link #peers} and from the
+ * node itself, and the configured one.
  *
  * <p>Clients connect to the same port, each by one {@link Connection}. A client's own transport listens nowhere, and
  * ignores the addresses in its options.
@@ -200,7 +201,7 @@ public final class NettyTransport implements Transport {
     public void serveClients(Connection.Context context) {
         synchronized (lifecycle) {
             if (sockets != null) {
-                throw new IllegalStateException("serveClients comes before the transport's start");
+                throw new IllegalStateException("call serveClients before start");
             }
             served = Objects.requireNonNull(context, "context");
         }
@@ -232,7 +233,7 @@ public final class NettyTransport implements Transport {
     @Override
     public Connection connect(String address) {
         if (connections == null || wiring != null) {
-            throw new IllegalStateException("the transport is no client's: call startClient first");
+            throw new IllegalStateException("the transport was not started for a client: call startClient first");
         }
         return Dialer.connect(connections, Objects.requireNonNull(address, "address"));
     }
@@ -392,7 +393,7 @@ public final class NettyTransport implements Transport {
         }
     }
 
-    /** {@return what the transport has done so far} */
+    /** {@return the transport's counters} */
     public TransportStats stats() {
         return counters.stats();
     }

@@ -27,7 +27,7 @@ public record OutboundBytes(long control, long data, long bulk) {
     public OutboundBytes {
         if (Math.min(control, Math.min(data, bulk)) <= 0) {
             throw new IllegalArgumentException(
-                    "outboundBytes are " + control + ", " + data + " and " + bulk + ", allowed is more than 0");
+                    "outboundBytes are " + control + ", " + data + " and " + bulk + ", each must be more than 0");
         }
     }
 

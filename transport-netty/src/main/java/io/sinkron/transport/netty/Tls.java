@@ -87,8 +87,8 @@ public final class Tls {
      * Reads the certificates and the key.
      *
      * @param options the files
-     * @return what connections are secured with
-     * @throws IOException if a file can't be read or doesn't hold what it should, if the certificate has expired, or
+     * @return the TLS settings of connections
+     * @throws IOException if a file can't be read or has the wrong kind of content, if the certificate has expired, or
      *     if the key is another certificate's; the message names the file and the cause, never the content
      */
     public static Tls load(TlsOptions options) throws IOException {
@@ -246,7 +246,7 @@ public final class Tls {
     void checkForClient(String cluster) throws IOException {
         if (!current().own().admitsClient(cluster)) {
             throw new IOException("TLS cannot be set up: '" + options.certificate()
-                    + "' is no certificate for clients; it needs the URI name " + Credentials.client(cluster));
+                    + "' is not a certificate for clients; it needs the URI name " + Credentials.client(cluster));
         }
     }
 

@@ -8,7 +8,7 @@ import java.util.function.ToLongFunction;
  * Statistics of a transport since its start. Each number is exact, but they are not all read at the same instant. Immutable.
  *
  * @param lanes what happened in each lane; all of them are there
- * @param badInput connections closed because of what came in
+ * @param badInput connections closed because of invalid input
  * @param refused handshakes refused
  * @param unreadableAddresses addresses of members that could not be read
  */
@@ -17,7 +17,7 @@ public record TransportStats(Map<Lane, LaneStats> lanes, long badInput, long ref
      * Copies the map.
      *
      * @param lanes what happened in each lane
-     * @param badInput connections closed because of what came in
+     * @param badInput connections closed because of invalid input
      * @param refused handshakes refused
      * @param unreadableAddresses addresses of members that could not be read
      */
@@ -26,7 +26,7 @@ public record TransportStats(Map<Lane, LaneStats> lanes, long badInput, long ref
     }
 
     /**
-     * Returns what the transport has done in one lane.
+     * Returns the transport's counters for one lane.
      *
      * @param lane the lane
      * @return its numbers

@@ -65,7 +65,7 @@ public final class SeededRandom implements RandomGenerator {
     @Override
     public long nextLong(long bound) {
         if (bound <= 0) {
-            throw new IllegalArgumentException("bound is " + bound + ", allowed is from 1");
+            throw new IllegalArgumentException("bound is " + bound + ", it must be at least 1");
         }
         return (nextLong() >>> 1) % bound;
     }
