@@ -132,6 +132,13 @@ class HomeTableTest {
     }
 
     @Test
+    void aNodeIsGrantedALineOnceInATransaction() {
+        read(SECOND, 5);
+        from(THIRD, new SnoopResponse(1, Replica.KEY, 1, true, Optional.of(DIRTY), true));
+        assertEquals(List.of(), read(SECOND, 6), "an acknowledgement would not say which grant it ends");
+    }
+
+    @Test
     void aWriterWaitsForMainMemoryEvenIfABackupHasTheValue() {
         from(SECOND, new BusRdX(1, Replica.KEY, 5));
         assertEquals(

@@ -165,7 +165,7 @@ final class CacheValues {
                     ? decode(required, entry)
                     : codec(required).decode(entry.json().array());
         } catch (Exception failed) {
-            throw new IllegalStateException("The value in cache '" + cache + "' is no " + required, failed);
+            throw new IllegalStateException("The value in cache '" + cache + "' is not a " + required, failed);
         }
     }
 

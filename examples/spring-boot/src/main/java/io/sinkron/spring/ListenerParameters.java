@@ -79,7 +79,7 @@ final class ListenerParameters {
             try {
                 return conversions.convert(text, from, to);
             } catch (ConversionException wrong) {
-                throw new IllegalArgumentException("the header '" + name + "' is no " + type.getName(), wrong);
+                throw new IllegalArgumentException("the header '" + name + "' is not a " + type.getName(), wrong);
             }
         };
     }

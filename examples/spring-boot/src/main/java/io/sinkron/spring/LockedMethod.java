@@ -83,7 +83,8 @@ final class LockedMethod {
                 !(node instanceof VariableReference)
                         || text.equals("#this")
                         || variables().contains(text),
-                () -> text + " is no argument. There are " + variables() + "; names need javac -parameters");
+                () -> text + " is not an argument. The arguments are " + variables()
+                        + "; names need javac -parameters");
         for (int i = 0; i < node.getChildCount(); i++) {
             checkReferences(node.getChild(i), isAtRoot && (i == 0 || !(node instanceof CompoundExpression)));
         }

@@ -166,7 +166,7 @@ final class SinkronCache implements Cache {
                 found = new SimpleValueWrapper(
                         store.values().decodeAs(required, entry.get().value()));
             } else if (found != null) {
-                throw new IllegalStateException("The value in cache '" + getName() + "' is no " + required);
+                throw new IllegalStateException("The value in cache '" + getName() + "' is not a " + required);
             }
         }
         return cast(counted(found));

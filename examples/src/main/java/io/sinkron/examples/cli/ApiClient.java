@@ -103,7 +103,7 @@ final class ApiClient {
             try (InputStream problem = response.body()) {
                 answer(url, response.statusCode(), new String(problem.readAllBytes(), StandardCharsets.UTF_8));
             }
-            throw new CommandFailure.Unavailable(url + " is no Sinkron server: it answers " + response.statusCode());
+            throw new CommandFailure.Unavailable(url + " is not a Sinkron server: it answers " + response.statusCode());
         }));
     }
 
@@ -227,7 +227,7 @@ final class ApiClient {
         try {
             body = text.isEmpty() ? MissingNode.getInstance() : MAPPER.readTree(text);
         } catch (JsonProcessingException e) {
-            throw new CommandFailure.Unavailable(url + " is no Sinkron server: its answer is not JSON");
+            throw new CommandFailure.Unavailable(url + " is not a Sinkron server: its answer is not JSON");
         }
         if (status / 100 == 2) {
             return body;

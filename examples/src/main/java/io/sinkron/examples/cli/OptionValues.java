@@ -66,7 +66,7 @@ final class OptionValues {
     static long integer(String text) {
         String digits = word(text);
         if (!INTEGER.matcher(digits).matches()) {
-            throw wrong(text, "is no whole number: write digits only, such as 1500");
+            throw wrong(text, "is not a whole number: write digits only, such as 1500");
         }
         return exact(text, new BigDecimal(digits.replace("_", "")), Long.MAX_VALUE);
     }
@@ -93,7 +93,7 @@ final class OptionValues {
         }
         BigDecimal[] units = millis.divideAndRemainder(BigDecimal.valueOf(millisOfUnit));
         if (units[1].signum() != 0) {
-            throw wrong(text, "is no whole number of " + unit);
+            throw wrong(text, "is not a whole number of " + unit);
         }
         return exact(text, units[0], Long.MAX_VALUE);
     }

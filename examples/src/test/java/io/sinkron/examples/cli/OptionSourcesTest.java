@@ -219,7 +219,7 @@ class OptionSourcesTest {
         run(Map.of("SINKRON_HTTP_PORT", "8o81"), "demo");
         run(Map.of("SINKRON_HTTP_PORT", "1"), "demo", "--http-port", "8o81");
         String message =
-                "sinkron: Invalid value for option '--http-port'%s: '8o81' is no whole number: write digits only, such as 1500";
+                "sinkron: Invalid value for option '--http-port'%s: '8o81' is not a whole number: write digits only, such as 1500";
         assertEquals(
                 List.of(
                         message.formatted(" (from line 2 of '" + config + "')"),
