@@ -82,6 +82,7 @@
     <!-- The phases of checks that only later tiers have. -->
     <slow.phase>none</slow.phase>
     <long.phase>none</long.phase>
+    <spotless.check.skip>true</spotless.check.skip>
 
     <!-- Libraries -->
     <slf4j.version>2.0.20</slf4j.version>
@@ -759,7 +760,7 @@
         </property>
       </activation>
       <properties>
-        <spotless.check.skip>true</spotless.check.skip>
+        <spotless.check.skip>false</spotless.check.skip>
         <spotbugs.skip>true</spotbugs.skip>
         <invoker.skip>true</invoker.skip>
         <!-- javac takes no empty argument, so these repeat one. -->
@@ -807,6 +808,7 @@
         <test.compiler.level>${test.compiler.level.slow}</test.compiler.level>
         <slow.phase>verify</slow.phase>
         <long.phase>integration-test</long.phase>
+        <spotless.check.skip>false</spotless.check.skip>
         <maven.build.timestamp.format>yyMMddHHmm'0000'</maven.build.timestamp.format>
         <sinkron.first.seed>${maven.build.timestamp}</sinkron.first.seed>
         <sinkron.effort>10</sinkron.effort>

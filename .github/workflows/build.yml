@@ -56,4 +56,4 @@ jobs:
           distribution: temurin
           java-version: 17
           cache: maven
-      - run: mvn -B verify
+      - run: mvn -B -T2 verify
