@@ -174,6 +174,11 @@ public final class SimulatedDisk implements Disk {
         starts++;
     }
 
+    /** Takes back the faults that wait for the next operations, such as {@link #failNextWrite}. A limit of space stays. */
+    public void cancelFaults() {
+        faults.switchOff();
+    }
+
     /** The next write of a file fails with an input/output error, having written nothing. */
     public void failNextWrite() {
         faults.failNextWrite();

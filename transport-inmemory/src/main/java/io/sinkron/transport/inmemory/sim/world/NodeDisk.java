@@ -31,7 +31,7 @@ public final class NodeDisk {
         storage.fill(leftBytes, nanos);
     }
 
-    /** Ends a stall, and makes room. */
+    /** Ends a stall, makes room, and takes back the faults that wait. */
     public void goOn() {
         storage.goOn();
     }

@@ -108,9 +108,11 @@ final class SimulatedStorage {
         disk.limitSpace(bytes);
     }
 
-    /** The disk begins to work again, and has room. */
+    /** The disk begins to work again, and has room. A fault that was drawn for the write under way doesn't strike. */
     void goOn() {
         stalledUntilNanos = 0;
+        disk.cancelFaults();
+        powerMayFail = false;
         limitSpace(Long.MAX_VALUE);
     }
 
