@@ -137,15 +137,20 @@ final class Deliveries {
         return new QueueAnswer.Returned(deliveries.size(), List.of(), !moving.isEmpty());
     }
 
+    /** Begins to record deliveries that end without an acknowledgement, unless the receive is plain. */
+    void recordEndsFrom(QueueOp.Receive op) {
+        if (op.kind() != Kind.PLAIN && firstClean == 0) {
+            firstClean = 1;
+        }
+    }
+
     QueueAnswer receive(QueueOp.Receive op, long now) {
         touch(now, RECEIVE_SWEEP_LIMIT);
+        recordEndsFrom(op);
         List<Delivery> deliveries = new ArrayList<>(Math.max(0, Math.min(op.max(), contents.offeredCount())));
         String suffix = "." + HexFormat.of().formatHex(op.nonce().array());
         long until = now + (op.visibilityMillis() > 0 ? op.visibilityMillis() : settings.visibilityTimeoutMillis());
         boolean isPlain = op.kind() == Kind.PLAIN;
-        if (!isPlain && firstClean == 0) {
-            firstClean = 1;
-        }
         boolean isSuspect = false;
         while (!paused && !isSuspect && deliveries.size() < op.max()) {
             StoredMessage next = contents.firstOffered();

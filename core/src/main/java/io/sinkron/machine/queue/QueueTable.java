@@ -121,7 +121,8 @@ import java.util.Set;
  * <p><b>Repeated acks.</b> From its first receive that isn't {@code PLAIN} on, a queue records the greatest sequence
  * that was purged or whose delivery ended without an acknowledgement. A message with a greater sequence has had one
  * receipt only. If it is gone, a repeated {@code Ack} counts that receipt in its answer and doesn't list it as stale.
- * So it may with a receipt from before a {@code Drop}, whose message is gone as well.
+ * So it may with a receipt from before a {@code Drop}, whose message is gone as well. From feature level 3 on, the
+ * record includes the timeouts that this first receive finds.
  *
  * <p><b>Reschedule</b> invalidates the last receipt of a ready or delayed message. The message is then delayed until
  * now + delay, ready if the delay is 0, or removed if it is -1. Its delivery count and its expiry stay.
@@ -454,6 +455,9 @@ public final class QueueTable extends ImageElement<QueueTable> {
     private QueueAnswer write(QueueOp op, long now) {
         mark = now;
         if (op instanceof QueueOp.Receive receive) {
+            if (level >= FeatureLevel.V3) {
+                deliveries.recordEndsFrom(receive);
+            }
             return deliveries.receive(receive, now);
         } else if (op instanceof QueueOp.Ack ack) {
             return deliveries.ack(ack, sequence);
