@@ -13,6 +13,7 @@
   <Match>
     <Or>
       <Class name="io.sinkron.node.core.Node"/>
+      <Class name="io.sinkron.node.client.ClientNode"/>
       <Class name="io.sinkron.machine.cache.LineTable"/>
     </Or>
     <Or>
@@ -22,6 +23,18 @@
       <Bug pattern="VO_VOLATILE_INCREMENT"/>
     </Or>
   </Match>
+  <!-- Only the loop's turns use this, and a lock orders them. -->
+  <Match>
+    <Class name="io.sinkron.runtime.Connections$Link"/>
+    <Field name="number"/>
+    <Bug pattern="AT_NONATOMIC_64BIT_PRIMITIVE"/>
+  </Match>
+  <!-- Only the connection's event loop uses this. -->
+  <Match>
+    <Class name="io.sinkron.transport.netty.TcpConnection"/>
+    <Field name="isOver"/>
+    <Bug pattern="AT_STALE_THREAD_WRITE_OF_PRIMITIVE"/>
+  </Match>
   <!-- One thread at a time sends, and only it uses this. -->
   <Match>
     <Class name="io.sinkron.transport.netty.Link"/>
@@ -30,7 +43,7 @@
   </Match>
   <!-- The loop's last turn keeps the lock for ever, so that no other thread runs a turn after it. -->
   <Match>
-    <Class name="io.sinkron.runtime.EventLoop"/>
+    <Class name="io.sinkron.runtime.Loop"/>
     <Method name="run"/>
     <Bug pattern="UL_UNRELEASED_LOCK"/>
   </Match>
