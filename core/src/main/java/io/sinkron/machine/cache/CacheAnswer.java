@@ -181,7 +181,8 @@ public sealed interface CacheAnswer extends Answer {
      * There is no such key.
      *
      * @param key the key
-     * @param version at least as high as any version that the key ever had
+     * @param version at least as high as any version that the key ever had, unless main memory has moved since its
+     *     removal
      */
     record NoSuchKey(Bytes key, long version) implements CacheAnswer, Refusal {
         @Override

@@ -285,6 +285,11 @@ public final class MemoryTable {
                 page, isLast ? "" : new String(page.get(limit - 1).array(), StandardCharsets.ISO_8859_1));
     }
 
+    /** Returns the version up to which all members have saved their writes, as last confirmed; 0 if none was. */
+    public long horizonVersion() {
+        return horizon.version();
+    }
+
     /** Returns a key's value; {@link MemoryValue#absent} if there is none. */
     public MemoryValue value(Bytes key) {
         StoredKey cell = cells.get(key);

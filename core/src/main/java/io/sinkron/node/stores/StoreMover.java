@@ -161,11 +161,13 @@ public final class StoreMover {
         });
     }
 
+    /** The log may have forgotten a later removal, up to its horizon. Every unsaved write is above the horizon. */
     private List<MemoryOp> tombstones(List<Bytes> keys, List<MemoryValue> values) {
+        long horizon = stores.state().memory().horizonVersion();
         List<MemoryOp> puts = new ArrayList<>();
         for (int i = 0; i < keys.size(); i++) {
-            if (!values.get(i).deleted()) {
-                long version = values.get(i).version() + 1;
+            if (!values.get(i).deleted() || values.get(i).version() < horizon) {
+                long version = Math.max(values.get(i).version() + 1, horizon);
                 puts.add(put(keys.get(i), new MemoryValue(version, true, Bytes.EMPTY, 0, List.of())));
             }
         }
