@@ -18,9 +18,11 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -63,6 +65,7 @@ final class SimulatedStorage {
     private FileLogStore store;
     private SnapshotIntake intake;
     private long highestIncarnation;
+    private final Set<Long> incarnations = new HashSet<>();
     /** Whether the first start on the present disk, which is empty, gets a number below that of an earlier one. */
     private boolean isClockBehind;
 
@@ -199,7 +202,7 @@ final class SimulatedStorage {
         busy = false;
         starts++;
         long first = isClockBehind
-                ? Math.max(1, highestIncarnation - STARTS_A_DISK / 2)
+                ? unusedBelow(highestIncarnation - STARTS_A_DISK / 2)
                 : highestIncarnation + STARTS_A_DISK;
         store = new FileLogStore(disk, options, first).ownedBy(directory);
         powerMayFail = random.chance(quality.powerLossProbability());
@@ -210,12 +213,22 @@ final class SimulatedStorage {
         LogStore.Recovered recovered = store.recover();
         if (own.isEmpty()) {
             highestIncarnation = Math.max(highestIncarnation, recovered.incarnation());
+            incarnations.add(recovered.incarnation());
             isClockBehind = false;
         }
         disk.losePowerAfter(Long.MAX_VALUE);
         powerMayFail = false;
         after(ROOM_NANOS, this::tellRoom);
         return recovered;
+    }
+
+    /** A real disk begins at the wall clock's milliseconds, so two disks don't begin at the same number. */
+    private long unusedBelow(long number) {
+        long unused = number;
+        while (incarnations.contains(unused)) {
+            unused -= STARTS_A_DISK / 20;
+        }
+        return Math.max(1, unused);
     }
 
     /** Returns a new number for this start, above the given one; none if the disk can't store it. */
