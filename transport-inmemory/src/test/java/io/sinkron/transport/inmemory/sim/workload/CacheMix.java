@@ -213,7 +213,11 @@ public final class CacheMix implements Workload {
                     record(id, outcome);
                     Optional<Output> output = output(outcome.answer());
                     if (output.isPresent()) {
-                        last.get(key).put(node, output.get().toString());
+                        // The version of an absent key grows as other keys are forgotten. The history's check bounds
+                        // it.
+                        boolean isAbsent = output.get() instanceof VersionedRegister.Missing;
+                        last.get(key)
+                                .put(node, isAbsent ? "absent" : output.get().toString());
                         asking--;
                     } else {
                         environment.after(200 * MILLI, () -> ask(key, node));
