@@ -35,11 +35,16 @@
     <Field name="isOver"/>
     <Bug pattern="AT_STALE_THREAD_WRITE_OF_PRIMITIVE"/>
   </Match>
-  <!-- One thread at a time sends, and only it uses this. -->
+  <!-- One thread at a time sends, and only it uses these. -->
   <Match>
     <Class name="io.sinkron.transport.netty.Link"/>
     <Field name="batchVersion"/>
     <Bug pattern="AT_STALE_THREAD_WRITE_OF_PRIMITIVE"/>
+  </Match>
+  <Match>
+    <Class name="io.sinkron.transport.inmemory.Connections$End"/>
+    <Field name="unflushedBytes"/>
+    <Bug pattern="AT_NONATOMIC_64BIT_PRIMITIVE"/>
   </Match>
   <!-- The loop's last turn keeps the lock for ever, so that no other thread runs a turn after it. -->
   <Match>

@@ -32,10 +32,10 @@ class WrongAnnotationsTest {
         final void finalMethod() {}
 
         @WithLock("'account/' + #acount")
-        void isNoArgument(String account) {}
+        void isNotAnArgument(String account) {}
 
         @WithLock("'account/' + #p1")
-        void thereAre(String account) {}
+        void theArgumentsAre(String account) {}
 
         @WithLock("'account/' + account")
         void forAnArgument(String account) {}
