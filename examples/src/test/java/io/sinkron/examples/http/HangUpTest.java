@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A client that hung up is granted nothing, whenever the answer is ready. */
 class HangUpTest extends ServerFixture {
-    private static final int EVENT_LOOPS = 2;
+    private static final int EVENT_LOOPS = HttpServer.THREADS;
 
     private static String waitRequest(String version) {
         return "GET /wait " + version + "\r\nHost: test\r\n\r\n";
