@@ -118,7 +118,9 @@ final class WrongStarts {
             return;
         }
         SimulatedNode other = nodes.get(source.nextInt(nodes.size()));
-        if (isOfAnotherCluster) {
+        if (isOfAnotherCluster && nodes.stream().anyMatch(WrongStarts::isFounding)) {
+            return;
+        } else if (isOfAnotherCluster) {
             mark("started on a disk of another cluster");
             node.crash(true);
             node.disk().mountOfAnotherCluster(node.options().seeds());
@@ -132,6 +134,13 @@ final class WrongStarts {
         }
         node.start();
         putRightAfter(node, nanos);
+    }
+
+    /** A founder that doesn't know its cluster's id yet can't refuse another cluster, as {@code guarantees.md} says. */
+    private static boolean isFounding(SimulatedNode node) {
+        return node.isUp()
+                && !node.disk().wasReplaced()
+                && node.machine().stream().anyMatch(one -> one.status().group().cluster() == 0);
     }
 
     /**
