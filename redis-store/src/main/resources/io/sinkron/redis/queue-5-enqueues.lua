@@ -119,7 +119,7 @@ local function dedupsOf(request, now, staged)
     return NONE, NONE
   end
   local messages = request.messages
-  pruneDedups(now, 2 * #messages)
+  pruneDedups(mark, 2 * #messages) -- not by `now`, which doesn't become the queue's time if the request is refused
   local ids, names, stored = {}, {}, {}
   for i = 1, #messages do
     local _, _, _, dedupId = unpackStruct(NEW, messages[i])

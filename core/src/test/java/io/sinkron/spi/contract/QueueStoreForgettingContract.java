@@ -116,6 +116,18 @@ public abstract class QueueStoreForgettingContract extends QueueStoreFixture {
     }
 
     @Test
+    void aRefusedSendForgetsNoIdSoAClockThatIsSetBackFindsIt() {
+        run(new QueueOp.Configure(QueueSettings.defaults()
+                .deduplicationWindow(Duration.ofSeconds(5))
+                .maxLength(1)));
+        assertFalse(isKnown("id"));
+        advance(5_000);
+        assertEquals(new QueueAnswer.QueueFull(1), run(send("another")));
+        advance(-1);
+        assertTrue(isKnown("id"));
+    }
+
+    @Test
     void theIdOfAMovedMessageLivesForADayWhateverTheWindowIs() {
         window(1_000);
         assertFalse(isKnown(MOVE_ID));
