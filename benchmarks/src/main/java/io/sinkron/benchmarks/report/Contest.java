@@ -8,7 +8,7 @@ import java.util.stream.Stream;
  *
  * @param name names its chart, and selects it with {@code --only}
  * @param title describes one operation
- * @param seconds about how long it takes in the short report on two cores; 0 if only the long report has it
+ * @param seconds its share of the short report's time; 0 if only the long report has it
  * @param entries Sinkron first
  */
 record Contest(String name, String title, int seconds, List<Entry> entries, List<Goal> goals) {

@@ -3,6 +3,7 @@ package io.sinkron.benchmarks.report;
 import io.sinkron.benchmarks.report.Entry.Jvm;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,12 +53,15 @@ final class Match {
         long windowsMillis = effort.windowMillis() * Effort.ROUNDS * results.size();
         Map<String, Long> warmUpSeconds = warmUp(endNanos - TimeUnit.MILLISECONDS.toNanos(windowsMillis));
         Limits limits = Limits.measure();
-        // The entries take turns, so that whatever else the machine does meets all of them.
+        // The entries take turns, so that whatever else the machine does meets all of them. Every other round goes
+        // backwards, so that no entry always follows the same one.
         results.sort(Comparator.comparingInt(result -> result.pace().inFlight()));
+        List<Result> turns = new ArrayList<>(results);
         for (int round = 0; round < Effort.ROUNDS; round++) {
-            for (Result result : results) {
+            for (Result result : turns) {
                 window(result.entry(), result.pace(), result.windowMillis()).ifPresent(result.windows()::add);
             }
+            Collections.reverse(turns);
         }
         results.removeIf(result -> failures.containsKey(result.entry()));
         return new Outcome(limits, results, warmUpSeconds, failures);

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 
 /**
  * Measures server processes, runs the contests, and writes a page to {@code benchmarks/target/report}. {@code --short}
- * has all marks and takes about a quarter of an hour; {@code docs/benchmarks.md} quotes from such a run.
+ * has all marks and takes about twenty minutes; {@code docs/benchmarks.md} quotes from such a run.
  *
  * <pre>
  * report [--short] [--only=EXPRESSION] [--release=JAR] [--redis=URI] [--out=FILE]
