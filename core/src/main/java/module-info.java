@@ -14,6 +14,7 @@ module io.sinkron.core {
     exports io.sinkron.spi;
     exports io.sinkron.common to
             io.sinkron.redis,
+            io.sinkron.spring,
             io.sinkron.transport.inmemory,
             io.sinkron.transport.netty;
     exports io.sinkron.machine.cache to

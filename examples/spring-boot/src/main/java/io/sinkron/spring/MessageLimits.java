@@ -18,16 +18,16 @@ final class MessageLimits {
 
     /** @throws IllegalArgumentException if a queue would refuse the message */
     static void check(Message<Bytes> message) {
-        range("priority", message.priority(), 0, 9);
+        range("priority", message.priority(), 0, Limits.MAX_PRIORITY);
         time("delay", message.delay());
         time("timeToLive", message.timeToLive());
-        bytes("deduplicationId", message.deduplicationId(), 0, 128);
-        bytes("group", message.group(), 0, 128);
-        range("the number of headers", message.headers().size(), 0, 32);
+        bytes("deduplicationId", message.deduplicationId(), 0, Limits.MAX_ID_BYTES);
+        bytes("group", message.group(), 0, Limits.MAX_ID_BYTES);
+        range("the number of headers", message.headers().size(), 0, Limits.MAX_HEADERS);
         long bytes = message.value().size();
         for (var header : message.headers().entrySet()) {
-            bytes += bytes("a header's name", header.getKey(), 1, 128);
-            bytes += bytes("the header " + header.getKey(), header.getValue(), 0, 1_024);
+            bytes += bytes("a header's name", header.getKey(), 1, Limits.MAX_HEADER_NAME_BYTES);
+            bytes += bytes("the header " + header.getKey(), header.getValue(), 0, Limits.MAX_HEADER_VALUE_BYTES);
         }
         range("the number of bytes", bytes, 0, Limits.MAX_SEND_BYTES);
     }
