@@ -12,7 +12,9 @@ import io.sinkron.Codec;
 import io.sinkron.NodeId;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
+import io.sinkron.cluster.ConnectedClient;
 import io.sinkron.cluster.NodeStatus.StateUse;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.machine.cluster.LeaseOptions;
@@ -23,6 +25,7 @@ import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import io.sinkron.transport.inmemory.sim.world.SimulatedConnections;
 import io.sinkron.transport.inmemory.sim.world.SimulatedHost.Stopped;
+import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,6 +69,38 @@ class ClientPromisesTest {
             case LOSES_POWER -> cluster.host(node).crash(true);
             case IS_CUT_OFF -> cluster.isolate(node);
             case IS_SUSPENDED -> cluster.host(node).pause(Duration.ofHours(1).toNanos(), Stopped.MACHINE);
+        }
+    }
+
+    @Test
+    void onlyItsMemberListsAClient() {
+        for (int node = 0; node <= client; node++) {
+            assertEquals(
+                    node == cluster.memberOf(client) ? List.of("c1") : List.of(),
+                    cluster.node(node).cluster().clients().stream()
+                            .map(ConnectedClient::name)
+                            .toList());
+        }
+        int member = cluster.memberOf(client);
+        lose(client, Loss.IS_KILLED);
+        cluster.pass(Duration.ofSeconds(1));
+        assertEquals(List.of(), cluster.node(member).cluster().clients());
+    }
+
+    @Test
+    void aClientRaisesTheFeatureLevelThatAllMembersKnow() {
+        try (SimulatedNodes old =
+                new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V2))) {
+            for (SimulatedNode member : old.machines()) {
+                member.crash(false);
+                member.start(member.options().withLevel(FeatureLevel.V3));
+                old.awaitReady();
+            }
+            int operator = old.addClient();
+            assertEquals(FeatureLevel.V2, old.node(0).cluster().status().level());
+            assertEquals(
+                    FeatureLevel.V3,
+                    old.call(operator, () -> old.node(operator).cluster().upgrade()));
         }
     }
 

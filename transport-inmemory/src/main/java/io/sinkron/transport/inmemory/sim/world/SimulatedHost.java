@@ -5,6 +5,7 @@ import io.sinkron.Finding;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.Sinkron;
+import io.sinkron.cluster.ConnectedClient;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.common.WakefulClock;
@@ -282,6 +283,10 @@ public abstract class SimulatedHost {
         calls = new OpenCalls();
         connections = newConnections();
         record(Event.STARTED);
+    }
+
+    final List<ConnectedClient> clients() {
+        return connections.clients();
     }
 
     private NumberedConnections newConnections() {

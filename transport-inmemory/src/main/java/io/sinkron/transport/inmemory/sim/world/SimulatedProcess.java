@@ -11,6 +11,7 @@ import io.sinkron.SinkronException;
 import io.sinkron.Subscription;
 import io.sinkron.UnavailableException;
 import io.sinkron.cluster.ClusterService.PastEvent;
+import io.sinkron.cluster.ConnectedClient;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.machine.cache.CacheAnswer.Flushed;
@@ -249,6 +250,11 @@ public final class SimulatedProcess {
         private Consumer<NodeEffect.Loss> losses = loss -> {};
         private Answer report = LOST;
         private boolean isStopping;
+
+        @Override
+        public List<ConnectedClient> clients() {
+            return node.clients();
+        }
 
         @Override
         public long nextCall() {
