@@ -263,6 +263,16 @@ class ApplicationThreadsTest {
         assertTrue(threads.contains("application"));
     }
 
+    @Test
+    void whatFollowsTheStopRunsOnTheApplicationsExecutor() throws Exception {
+        start(pool);
+        CompletableFuture<String> thread = node.whenStopped()
+                .thenApply(stopped -> Thread.currentThread().getName())
+                .toCompletableFuture();
+        node.close();
+        assertEquals("application", thread.get());
+    }
+
     /** Takes down which thread runs its code. */
     private record Key(String name, Set<String> threads) {
         Key seen() {

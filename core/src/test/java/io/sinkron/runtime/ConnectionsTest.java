@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.NodeId;
+import io.sinkron.cluster.ConnectedClient;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.machine.cache.LineTable;
 import io.sinkron.machine.client.ClientMessage;
@@ -115,6 +117,18 @@ class ConnectionsTest {
         flood.isReading = true;
         connections.received(flood, new ClientMessage.Ping(1), 10);
         assertFalse(flood.isReading);
+    }
+
+    @Test
+    void aClientIsListedFromItsWelcomeUntilItsConnectionEnds() {
+        NodeId client = NodeId.of("c1");
+        connections.received(new End(), new ClientMessage.Hello(client), 10);
+        mailbox.deliver(machine, 10);
+        assertEquals(List.of(), connections.clients());
+        connections.perform(new NodeEffect.Tell(1, new ClientMessage.Welcome(7, 0, null)));
+        assertEquals(List.of(new ConnectedClient(client, "there")), connections.clients());
+        connections.perform(new NodeEffect.Disconnect(1, "dropped"));
+        assertEquals(List.of(), connections.clients());
     }
 
     @Test

@@ -219,8 +219,9 @@ class SearchPromisesTest {
         assertEquals(written, known);
     }
 
-    @Test
-    void aListenerLearnsOfTheWritesOfAMemberThatDies() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aListenerLearnsOfTheWritesOfAMemberThatDies(boolean restartsAtOnce) {
         int writer = (cluster.leader() + 1) % 3;
         int listener = (writer + 1) % 3;
         cluster.run(writer, () -> prices(writer).put("first", 1L));
@@ -231,6 +232,10 @@ class SearchPromisesTest {
         cluster.pass(Duration.ofMillis(20));
         cluster.host(writer).crash(true);
         assertTrue(known.isEmpty() && !written.isEmpty());
+        if (restartsAtOnce) {
+            cluster.heal();
+            cluster.host(writer).start();
+        }
         cluster.pass(Duration.ofSeconds(5));
         assertEquals(written, known);
     }

@@ -62,6 +62,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -543,6 +544,16 @@ class CacheCallsTest {
         node.holdCalls(Put.class);
         cache.putAllAsync(Map.of("a", "1"), PutOptions.DEFAULT, DEFAULT).cancel(false);
         assertTrue(node.wasCancelled(Put.class));
+    }
+
+    @Test
+    void oneNullValueRefusesAllEntries() {
+        CoherentCache<String, String> cache = open();
+        Map<String, String> entries = new TreeMap<>(Map.of("a", "1"));
+        entries.put("b", null);
+        assertThrows(NullPointerException.class, () -> cache.putAll(entries));
+        assertEquals(List.of(), node.calls(Put.class));
+        assertEquals(Optional.empty(), cache.get("a"));
     }
 
     @Test
