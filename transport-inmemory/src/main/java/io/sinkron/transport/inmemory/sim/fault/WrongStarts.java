@@ -118,9 +118,7 @@ final class WrongStarts {
             return;
         }
         SimulatedNode other = nodes.get(source.nextInt(nodes.size()));
-        if (isOfAnotherCluster && nodes.stream().anyMatch(WrongStarts::isFounding)) {
-            return;
-        } else if (isOfAnotherCluster) {
+        if (isOfAnotherCluster) {
             mark("started on a disk of another cluster");
             node.crash(true);
             node.disk().mountOfAnotherCluster(node.options().seeds());
@@ -134,13 +132,6 @@ final class WrongStarts {
         }
         node.start();
         putRightAfter(node, nanos);
-    }
-
-    /** A founder that doesn't know its cluster's id yet can't refuse another cluster, as {@code guarantees.md} says. */
-    private static boolean isFounding(SimulatedNode node) {
-        return node.isUp()
-                && !node.disk().wasReplaced()
-                && node.machine().stream().anyMatch(one -> one.status().group().cluster() == 0);
     }
 
     /**

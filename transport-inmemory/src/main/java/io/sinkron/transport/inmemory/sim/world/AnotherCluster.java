@@ -29,16 +29,21 @@ final class AnotherCluster {
 
     private AnotherCluster() {}
 
+    /** A cluster's first entry names its founders' disks. These are older than every disk of the simulated cluster. */
+    private static Server founder(NodeId node) {
+        return new Server(node, Server.founderIdentity(node, 1));
+    }
+
     /** The disk of its node with this name. */
     static SimulatedDisk disk(
             NodeId node, Collection<NodeId> members, String owner, FileLogOptions options, long incarnation) {
-        List<Server> voters = members.stream().map(Server::founder).toList();
+        List<Server> voters = members.stream().map(AnotherCluster::founder).toList();
         Configuration founded = new Configuration(
                 voters, List.of(), List.of(), List.of(), new TreeMap<>(), ID, Bytes.EMPTY, ElectionTimeouts.NONE);
         SimulatedDisk disk = new SimulatedDisk(node.value());
         try (FileLogStore store = new FileLogStore(disk, options, incarnation).ownedBy(owner)) {
             store.recover();
-            HardState state = new HardState(TERM, Optional.of(node), Server.FOUNDER, ID);
+            HardState state = new HardState(TERM, Optional.of(node), founder(node).identity(), ID);
             LogEntry founding =
                     new LogEntry(1, TERM, STAMP_MILLIS, LogEntry.Kind.CONFIG, ConfigurationFormat.encode(founded));
             LogEntry first = new LogEntry(2, TERM, STAMP_MILLIS, LogEntry.Kind.NOOP, Bytes.EMPTY);

@@ -9,7 +9,6 @@ public final class NodeDisk {
     private final NodeId node;
     private final World world;
     private final SimulatedStorage storage;
-    private boolean wasReplaced;
 
     NodeDisk(NodeId node, World world, SimulatedStorage storage) {
         this.node = node;
@@ -90,15 +89,9 @@ public final class NodeDisk {
         return storage.isForeign();
     }
 
-    /** Whether the node has lost its first disk. */
-    public boolean wasReplaced() {
-        return wasReplaced;
-    }
-
     /** Replaces it by an empty one, while the node is down. */
     public void wipe() {
         storage.wipe();
-        wasReplaced = true;
         world.observers().forEach(observer -> observer.wiped(node));
     }
 }
