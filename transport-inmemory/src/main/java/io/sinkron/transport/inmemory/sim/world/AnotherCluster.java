@@ -43,7 +43,8 @@ final class AnotherCluster {
         SimulatedDisk disk = new SimulatedDisk(node.value());
         try (FileLogStore store = new FileLogStore(disk, options, incarnation).ownedBy(owner)) {
             store.recover();
-            HardState state = new HardState(TERM, Optional.of(node), founder(node).identity(), ID);
+            HardState state =
+                    new HardState(TERM, Optional.of(node), founder(node).identity(), ID);
             LogEntry founding =
                     new LogEntry(1, TERM, STAMP_MILLIS, LogEntry.Kind.CONFIG, ConfigurationFormat.encode(founded));
             LogEntry first = new LogEntry(2, TERM, STAMP_MILLIS, LogEntry.Kind.NOOP, Bytes.EMPTY);
