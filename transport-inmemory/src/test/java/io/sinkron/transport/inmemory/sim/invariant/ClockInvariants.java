@@ -32,6 +32,9 @@ public final class ClockInvariants implements WorldObserver {
     /** When each node last had a lease in its present start. */
     private final Map<NodeId, Double> leased = new HashMap<>();
 
+    /** The last term whose leader may have set the time anew. A member can get that time before it hears of the term. */
+    private long coldTerm;
+
     private double lastStart;
     private long electedTerm;
     private long term;
@@ -91,7 +94,7 @@ public final class ClockInvariants implements WorldObserver {
         }
         if (status.role() == Role.LEADER && status.term() >= term) {
             checkLeader(status, lease);
-        } else if (status.term() == term && now() - termBegan > 2 * lease) {
+        } else if (status.term() == term && term >= coldTerm && now() - termBegan > 2 * lease) {
             checkFollower(status, lease);
         }
         leased.put(node, now());
@@ -103,6 +106,7 @@ public final class ClockInvariants implements WorldObserver {
         // If nodes have restarted since the leader last knew the time, it may have had nobody to ask.
         if (leased.getOrDefault(status.self(), -1.0) < lastStart + lease) {
             leastLead = Double.POSITIVE_INFINITY;
+            coldTerm = electedTerm;
         }
     }
 
