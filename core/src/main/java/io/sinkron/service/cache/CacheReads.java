@@ -138,24 +138,33 @@ final class CacheReads<K, V> {
      */
     CompletableFuture<Optional<CacheEntry<V>>> get(
             K key, ReadMode mode, CallOptions options, Optional<CacheLoader<K, V>> loader) {
-        return get(key, mode, options.timeout(), loader, false);
+        return get(key, mode, options.timeout(), loader, false, Supplier::get);
     }
 
-    /** Reads a key for a thread that waits for it; if the key is absent, the loader runs on that thread. */
-    CompletableFuture<Optional<CacheEntry<V>>> get(K key, CacheLoader<K, V> loader, Duration timeout) {
-        return get(key, parts.config().readMode(), timeout, Optional.of(loader), true);
+    /**
+     * Reads a key for a thread that waits for it; if the key is absent, the loader runs on that thread. That thread
+     * also decodes the result, because an entry that doesn't decode needs the loader.
+     */
+    CompletableFuture<Supplier<Optional<CacheEntry<V>>>> get(K key, CacheLoader<K, V> loader, Duration timeout) {
+        return get(key, parts.config().readMode(), timeout, Optional.of(loader), true, Function.identity());
     }
 
-    private CompletableFuture<Optional<CacheEntry<V>>> get(
-            K key, ReadMode mode, Duration timeout, Optional<CacheLoader<K, V>> loader, boolean loadsHere) {
+    private <R> CompletableFuture<R> get(
+            K key,
+            ReadMode mode,
+            Duration timeout,
+            Optional<CacheLoader<K, V>> loader,
+            boolean loadsHere,
+            Function<Supplier<Optional<CacheEntry<V>>>, R> result) {
         Bytes bytes = parts.format().key(key);
         Value local = readable(bytes, mode);
         if (local == null && isAbsent(key, bytes, mode, loader)) {
-            return CompletableFuture.completedFuture(Optional.empty());
+            return CompletableFuture.completedFuture(result.apply(Optional::empty));
         }
         if (local != null && !renewal.isDue(local)) {
             try {
-                return CompletableFuture.completedFuture(hit(key, local));
+                Optional<CacheEntry<V>> entry = hit(key, local);
+                return CompletableFuture.completedFuture(result.apply(() -> entry));
             } catch (CodecException undecodable) {
                 if (loader.isEmpty()) {
                     throw undecodable;
@@ -165,7 +174,7 @@ final class CacheReads<K, V> {
         }
         Operation<Supplier<Optional<CacheEntry<V>>>> call = parts.lines().begin(timeout);
         return call.endWith(new Read(call, key, bytes, loader, loadsHere).begin(local))
-                .future(Supplier::get);
+                .future(result);
     }
 
     /** Reads a key as a part of a greater call. */
@@ -177,7 +186,7 @@ final class CacheReads<K, V> {
         }
         Read read = new Read(call, key, bytes, parts.config().loader(), false);
         return local != null && !renewal.isDue(local)
-                ? CompletableFuture.completedFuture(() -> read.decode(local, value -> hit(key, value)))
+                ? CompletableFuture.completedFuture(read.decoding(local, value -> hit(key, value)))
                 : read.begin(local);
     }
 
@@ -221,7 +230,7 @@ final class CacheReads<K, V> {
             }
             CompletableFuture<Value> read =
                     local != null ? renewal.renew(call, local) : loading(call, this::findOrStale);
-            return read.thenApply(value -> () -> decode(value, found -> entry(key, found)));
+            return read.thenApply(value -> decoding(value, found -> entry(key, found)));
         }
 
         private CompletableFuture<Value> findOrStale(Optional<Wanted<K, V>> wanted) {
@@ -260,21 +269,30 @@ final class CacheReads<K, V> {
             return read;
         }
 
+        /** Returns the step that decodes a value. Two threads may take it: the executor's, and one that joins the read. */
+        Supplier<Optional<CacheEntry<V>>> decoding(Value read, Function<Value, Optional<CacheEntry<V>>> decoder) {
+            boolean isLoaded = hasLoaded;
+            return () -> decode(read, isLoaded, decoder);
+        }
+
         /**
          * Decodes a value, null for none, on a thread of the application. If that fails, and there is a loader, the
          * thread waits while the entry is removed and loaded anew. Another release may win that load with its own
          * encoding, so this goes on until the value is that of this read's loader.
          */
-        Optional<CacheEntry<V>> decode(Value read, Function<Value, Optional<CacheEntry<V>>> decoder) {
+        private Optional<CacheEntry<V>> decode(
+                Value read, boolean wasLoaded, Function<Value, Optional<CacheEntry<V>>> decoder) {
+            boolean isLoaded = wasLoaded;
             for (Value value = read; value != null; ) {
                 try {
                     return decoder.apply(value);
                 } catch (CodecException undecodable) {
-                    if (loader.isEmpty() || hasLoaded || value.isStale()) {
+                    if (loader.isEmpty() || isLoaded || value.isStale()) {
                         throw undecodable;
                     }
                     parts.counters().undecodable(undecodable);
                     value = reload(value);
+                    isLoaded = hasLoaded;
                 }
             }
             return Optional.empty();

@@ -165,6 +165,7 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
         }
         Duration longest = config().loadTimeout().plus(config().timeout());
         return Blocking.join(() -> open(() -> reads.get(key, loader, longest)))
+                .get()
                 .map(CacheEntry::value)
                 .orElse(null);
     }

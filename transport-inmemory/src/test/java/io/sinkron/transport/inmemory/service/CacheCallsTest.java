@@ -4,6 +4,7 @@ import static io.sinkron.CallOptions.DEFAULT;
 import static io.sinkron.transport.inmemory.service.InterceptedNode.UNAVAILABLE;
 import static io.sinkron.transport.inmemory.service.InterceptedNode.assertAbout;
 import static io.sinkron.transport.inmemory.service.InterceptedNode.assertGaps;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -14,6 +15,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.BadRequestException;
 import io.sinkron.Bytes;
 import io.sinkron.CancelledException;
 import io.sinkron.Codec;
@@ -58,6 +60,7 @@ import io.sinkron.transport.inmemory.service.InterceptedNode.Rule;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -678,5 +681,55 @@ class CacheCallsTest {
                     }));
         }
         assertEquals(1, cache.statistics().slowComputes());
+    }
+
+    @Test
+    void aFunctionMayNotLoadItsOwnKey() {
+        CoherentCache<String, String> cache = open();
+
+        assertThrows(BadRequestException.class, () -> cache.compute("k", (key, old) -> cache.get(key, absent -> "v")));
+    }
+
+    /** Returns a codec that refuses the text "old". It runs some code before each decoding. */
+    private static Codec<String> refusingOld(Runnable before) {
+        return Codec.of("new", text -> text.getBytes(UTF_8), bytes -> {
+            before.run();
+            return Optional.of(new String(bytes, UTF_8))
+                    .filter(text -> !text.equals("old"))
+                    .orElseThrow();
+        });
+    }
+
+    @Test
+    void anEntryThatDoesNotDecodeIsLoadedAnewByTheCallingThreadAlone() {
+        Set<Thread> threads = new HashSet<>();
+        CoherentCache<String, String> cache =
+                node.sinkron.cache("c", Codec.utf8(), refusingOld(() -> threads.add(Thread.currentThread())));
+        cache.put("k", "old");
+
+        String loadedBy = cache.get("k", key -> Thread.currentThread().getName());
+
+        assertEquals(Thread.currentThread().getName(), loadedBy);
+        assertEquals(Set.of(Thread.currentThread()), threads);
+        assertEquals(1, node.warnings("does not decode"));
+    }
+
+    @Test
+    void aThreadThatJoinsAReadWhileItsEntryIsLoadedAnewGetsTheNewValue() {
+        CompletableFuture<Void> loading = new CompletableFuture<>();
+        CoherentCache<String, String> cache =
+                node.sinkron.cache(CacheConfig.builder("c", Codec.utf8(), refusingOld(() -> {}))
+                        .loader(key -> {
+                            loading.complete(null);
+                            node.pass(1_000);
+                            return "new";
+                        })
+                        .build());
+        cache.put("k", "old");
+
+        var read = cache.getAsync("k", DEFAULT);
+        node.await(loading);
+
+        assertEquals("new", read.join().orElseThrow().value());
     }
 }
