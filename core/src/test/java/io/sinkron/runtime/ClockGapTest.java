@@ -1,13 +1,17 @@
 package io.sinkron.runtime;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.Finding;
+import io.sinkron.Sinkron;
 import io.sinkron.wal.FileDisk;
 import io.sinkron.wal.FileLogOptions;
 import io.sinkron.wal.FileLogStore;
 import io.sinkron.wal.VolatileLogStore;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -63,6 +67,18 @@ class ClockGapTest {
         for (long millis : new long[] {5_000, 5_001, -HOUR}) {
             gap.observe(YEAR + millis, YEAR);
             assertEquals(millis == 5_001 ? millis : 0, gap.aheadMillis());
+        }
+    }
+
+    @Test
+    void aNodeFindsThatItsClockIsAheadOfTheClustersTime() throws Exception {
+        nextStart(YEAR + HOUR, YEAR, 0);
+
+        try (Sinkron node =
+                Sinkron.builder().node("n1").dataDirectory(directory).start()) {
+            node.awaitReady(Duration.ofSeconds(30));
+            List<Finding> findings = node.cluster().findings();
+            assertTrue(findings.stream().anyMatch(one -> one.message().contains("min ahead")), findings::toString);
         }
     }
 }

@@ -234,9 +234,8 @@ abstract class ThreadLocks implements LockOperations {
 
     @Override
     public ReadWriteLock asReadWriteLock(String name) {
-        Arguments.name("name", name);
-        Lock read = jdkLocks.lock(name, LockMode.SHARED);
         Lock write = asLock(name);
+        Lock read = jdkLocks.lock(name, LockMode.SHARED);
         return new ReadWriteLock() {
             @Override
             public Lock readLock() {

@@ -10,6 +10,7 @@ import io.sinkron.spi.QueueAnswer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -58,5 +59,10 @@ class HeldMessageTest {
             int deliveries, int failures, boolean isSuspect, long aloneSeconds) {
         assertEquals(isSuspect, held(deliveries, failures, 0).isSuspect());
         assertEquals(aloneSeconds * SECOND, held(deliveries, failures, 0).aloneNanos());
+    }
+
+    @Test
+    void anEmptyMessageStillCountsTowardsThePrefetchedBytes() {
+        assertTrue(held(1, 0, 0).sizeBytes() > 0);
     }
 }

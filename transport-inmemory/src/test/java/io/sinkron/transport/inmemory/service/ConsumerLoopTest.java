@@ -17,6 +17,7 @@ import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockSession;
 import io.sinkron.lock.SessionExpiredException;
 import io.sinkron.machine.lock.LockAnswer;
+import io.sinkron.machine.lock.LockCommand.Acquire;
 import io.sinkron.machine.lock.LockCommand.OpenSession;
 import io.sinkron.machine.queue.QueueRequest.Dequeue;
 import io.sinkron.node.NodeEffect;
@@ -495,5 +496,67 @@ class ConsumerLoopTest {
     void aClosedNodeTakesNoConsumer() {
         node.sinkron.close();
         assertThrows(UnavailableException.class, () -> queue.subscribe(this::note));
+    }
+
+    @Test
+    void aTurnLastsAsLongAsTheRateNeedsForItsPermitRoundedUp() {
+        send(1);
+        QueueConsumer consumer = queue.subscribe(this::note, USUAL.rate(2, ofSeconds(1)));
+        node.until(() -> begun.size() == 1);
+        consumer.close();
+
+        assertEquals(500, node.calls(Acquire.class).get(0).terms().leastMillis());
+    }
+
+    @Test
+    void aConsumerThatWaitsForItsRateClosesAtOnce() {
+        send(2);
+        QueueConsumer consumer = queue.subscribe(this::note, USUAL.rate(1, ofSeconds(60)));
+        node.until(() -> node.calls(Acquire.class).size() == 2);
+
+        assertAbout(0, node.millisOf(consumer::close));
+        assertTrue(node.wasCancelled(Acquire.class));
+    }
+
+    @Test
+    void aPostponeThatTheStoreDoesNotKnowFailsTheDeliveryAndDelaysNoClose() {
+        node.answer(Nack.class, new Refusal.BadRequest("postpone", "unknown")).once();
+        send(1);
+        QueueConsumer consumer = queue.subscribe(message -> {
+            note(message);
+            if (message.attempt() == 1) {
+                var unused = message.postponeAsync(Duration.ofMinutes(10));
+            }
+        });
+        node.until(() -> begun.size() == 2);
+
+        assertEquals(1, node.warnings("the delivery fails"));
+        assertAbout(0, node.millisOf(consumer::close));
+    }
+
+    @Test
+    void aHandlerThatHasTimedOutFailsAlthoughItsConsumerClosesBeforeItReturns() {
+        send(1);
+        QueueConsumer consumer = queue.subscribe(
+                message -> {
+                    try {
+                        hang(message);
+                    } finally {
+                        node.pass(300);
+                    }
+                },
+                USUAL.concurrency(2).handlerTimeout(ofSeconds(1)).closeTimeout(Duration.ofMillis(100)));
+        node.pass(700);
+        queue.send("still runs at the close");
+        node.await(interrupted);
+        consumer.close();
+
+        node.pass(5_000);
+        assertEquals(
+                List.of(0, 1),
+                queue.receive(2, ofSeconds(1)).stream()
+                        .map(Delivery::failures)
+                        .sorted()
+                        .toList());
     }
 }
