@@ -760,7 +760,6 @@
         </property>
       </activation>
       <properties>
-        <spotless.check.skip>false</spotless.check.skip>
         <spotbugs.skip>true</spotbugs.skip>
         <invoker.skip>true</invoker.skip>
         <!-- javac takes no empty argument, so these repeat one. -->
@@ -779,7 +778,7 @@
         <test.compiler.level>${test.compiler.level.slow}</test.compiler.level>
         <test.forks>${test.forks.slow}</test.forks>
         <slow.phase>verify</slow.phase>
-        <spotless.check.skip>true</spotless.check.skip>
+        <spotless.check.skip>false</spotless.check.skip>
       </properties>
     </profile>
 
