@@ -5,20 +5,23 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads the promises of {@code docs/guarantees.md}. A promise ends with its name in a comment, such as
- * {@code <!-- one-holder -->}, and begins after the previous promise or heading.
+ * Reads the promises of {@code docs/promises.md}, and the failure model of {@code docs/guarantees.md}. A promise ends
+ * with its name in a comment, such as {@code <!-- one-holder -->}, and begins after the previous promise or heading.
  */
 final class Guarantees {
     /** The repository's root, as seen from the directory in which a module's tests run. */
     static final Path ROOT = Path.of("..");
 
-    private static final Set<String> SECTIONS_WITHOUT_PROMISES = Set.of("What is not promised", "Limits");
+    private static final String SUMMARY = "What an application can rely on";
+    private static final Pattern SOURCES = Pattern.compile("<!-- see ([a-z0-9 -]+) -->");
+    private static final Set<String> SECTIONS_WITHOUT_PROMISES = Set.of(SUMMARY, "What is not promised", "Limits");
     private static final Pattern PROMISE = Pattern.compile("(.*?)<!-- ([a-z0-9-]+) -->", Pattern.DOTALL);
     private static final Pattern ITEM = Pattern.compile("^- ", Pattern.MULTILINE);
 
@@ -26,8 +29,23 @@ final class Guarantees {
 
     /** Returns the wording of each promise on the page, by its name. */
     static Map<String, String> read() {
+        return parse(page("guarantees.md") + page("promises.md"));
+    }
+
+    /** Returns each item of the summary for users, with the names of the promises that it says it rests on. */
+    static Map<String, List<String>> summary() {
+        String section = page("guarantees.md").split("## " + SUMMARY, -1)[1].split("\n## ", -1)[0];
+        Map<String, List<String>> items = new LinkedHashMap<>();
+        ITEM.splitAsStream(section).skip(1).forEach(item -> {
+            Matcher sources = SOURCES.matcher(item);
+            items.put(item, sources.find() ? List.of(sources.group(1).split(" ", -1)) : List.of());
+        });
+        return items;
+    }
+
+    private static String page(String name) {
         try {
-            return parse(Files.readString(ROOT.resolve("docs/guarantees.md")));
+            return Files.readString(ROOT.resolve("docs").resolve(name));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -60,7 +78,7 @@ final class Guarantees {
 
     private static void require(boolean condition, String problem) {
         if (!condition) {
-            throw new IllegalArgumentException("In docs/guarantees.md " + problem);
+            throw new IllegalArgumentException("In the list of promises " + problem);
         }
     }
 }

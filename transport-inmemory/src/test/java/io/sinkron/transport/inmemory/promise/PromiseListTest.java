@@ -1,6 +1,7 @@
 package io.sinkron.transport.inmemory.promise;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -35,6 +36,14 @@ class PromiseListTest {
         Set<String> seeded = Stream.of(Promise.values()).map(Promise::id).collect(Collectors.toSet());
         String list = Files.readString(Guarantees.ROOT.resolve(LIST));
         assertEquals("", String.join("\n", problems(Guarantees.read(), list, seeded, tests())), "Mend " + LIST);
+    }
+
+    @Test
+    void everyItemOfTheSummaryRestsOnPromises() {
+        Set<String> promises = Guarantees.read().keySet();
+        Map<String, List<String>> summary = Guarantees.summary();
+        assertFalse(summary.isEmpty());
+        summary.forEach((item, sources) -> assertTrue(!sources.isEmpty() && promises.containsAll(sources), item));
     }
 
     @Test
