@@ -15,14 +15,22 @@ public final class ClientVersion {
     /** The messages of release 0.3.0. */
     public static final int V2 = 2;
 
+    /** The messages of release 0.4.0. */
+    public static final int V3 = 3;
+
     /** The highest version that this release knows. */
-    public static final int HIGHEST = V2;
+    public static final int HIGHEST = V3;
 
     private ClientVersion() {}
 
     /** Returns the highest feature level of the release that has introduced a version. */
     public static int level(int version) {
-        return version == V1 ? FeatureLevel.V2 : FeatureLevel.V3;
+        return version + 1;
+    }
+
+    /** Returns the first version whose messages can carry what a feature level has added. */
+    public static int ofLevel(int level) {
+        return Math.max(V1, level - 1);
     }
 
     /**

@@ -18,8 +18,11 @@ public final class FeatureLevel {
     /** The formats and rules of release 0.3.0. */
     public static final int V3 = 3;
 
+    /** The formats and rules of release 0.4.0. */
+    public static final int V4 = 4;
+
     /** The highest level that this release knows. */
-    public static final int HIGHEST = V3;
+    public static final int HIGHEST = V4;
 
     private FeatureLevel() {}
 

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.common.ClientVersion;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.formats.ClientSamples;
 import io.sinkron.formats.Fuzzer;
 import io.sinkron.formats.Golden;
@@ -41,7 +40,7 @@ class ClientWireTest {
             }
         }
         golden.check((name, bytes, level) -> {
-            int version = level == FeatureLevel.V2 ? ClientVersion.V1 : ClientVersion.V2;
+            int version = ClientVersion.ofLevel(level);
             assertArrayEquals(bytes, wire.encode(wire.decode(ByteBuffer.wrap(bytes), version), version));
         });
     }

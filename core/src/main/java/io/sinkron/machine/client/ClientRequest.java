@@ -4,8 +4,8 @@ import io.sinkron.NodeId;
 import io.sinkron.cluster.MembershipChange;
 import io.sinkron.common.ClientVersion;
 import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.machine.queue.NeededLevel;
 import io.sinkron.machine.queue.QueueRequest;
-import io.sinkron.machine.queue.RequestRules;
 import io.sinkron.spi.QueueOp;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
@@ -33,7 +33,9 @@ public sealed interface ClientRequest {
 
     /** Returns the first {@link ClientVersion} that has this request. A client refuses it at an older member. */
     default int version() {
-        return operation().flatMap(RequestRules::ofLevelThree).isPresent() ? ClientVersion.V2 : ClientVersion.V1;
+        return this instanceof ToQueue to
+                ? ClientVersion.ofLevel(NeededLevel.of(to.request).level())
+                : ClientVersion.V1;
     }
 
     /** Returns the operation on a queue; empty for all other requests. */

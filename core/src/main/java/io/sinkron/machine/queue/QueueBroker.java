@@ -14,7 +14,6 @@ import io.sinkron.machine.queue.MoveTransfer.InternalRequest;
 import io.sinkron.machine.queue.OutStreams.OpenCall;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.machine.queue.Work.Nonces;
-import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
 import java.util.ArrayDeque;
@@ -305,15 +304,9 @@ public final class QueueBroker {
             return;
         }
         // Checked here, because a node that starts knows the level only once it has caught up.
-        if (level < FeatureLevel.V2 && setsWindow(call.request)) {
-            complete(call, FeatureLevel.tooLow("deduplicationWindow", FeatureLevel.V2, level));
-            return;
-        }
-        Optional<String> tooNew = level < FeatureLevel.V3 && call.request instanceof QueueRequest.Operate operate
-                ? RequestRules.ofLevelThree(operate.operation())
-                : Optional.empty();
-        if (tooNew.isPresent()) {
-            complete(call, FeatureLevel.tooLow(tooNew.get(), FeatureLevel.V3, level));
+        NeededLevel needed = NeededLevel.of(call.request);
+        if (level < needed.level()) {
+            complete(call, FeatureLevel.tooLow(needed.feature(), needed.level(), level));
             return;
         }
         NodeId ownerId = ring.owner(call.queue);
@@ -338,13 +331,6 @@ public final class QueueBroker {
         } else {
             owner.cancel(work);
         }
-    }
-
-    private static boolean setsWindow(QueueRequest request) {
-        return request instanceof QueueRequest.Operate operate
-                && operate.operation() instanceof QueueOp.Configure configure
-                && configure.settings().deduplicationWindowMillis()
-                        != QueueSettings.DEFAULT.deduplicationWindowMillis();
     }
 
     private void hold(OpenCall call, long until) {

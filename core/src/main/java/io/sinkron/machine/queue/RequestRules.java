@@ -12,7 +12,6 @@ import io.sinkron.spi.QueueOp;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** Checks requests, and tells whether they are repeatable and how long they are. Pure. */
 public final class RequestRules {
@@ -158,16 +157,6 @@ public final class RequestRules {
             }
         }
         return refusal;
-    }
-
-    /** Returns the name of the call or setting by which an operation needs feature level 3; empty if it doesn't. */
-    public static Optional<String> ofLevelThree(QueueOp op) {
-        if (op instanceof QueueOp.Nack nack && nack.isPostponed()) {
-            return Optional.of("postpone");
-        }
-        return op instanceof QueueOp.Configure configure && configure.settings().maxBytes() > 0
-                ? Optional.of("maxBytes")
-                : Optional.empty();
     }
 
     /** Whether a message that has so many headers can take this one, too. */

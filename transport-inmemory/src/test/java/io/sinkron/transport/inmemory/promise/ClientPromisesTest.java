@@ -93,13 +93,13 @@ class ClientPromisesTest {
                 new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V2))) {
             for (SimulatedNode member : old.machines()) {
                 member.crash(false);
-                member.start(member.options().withLevel(FeatureLevel.V3));
+                member.start(member.options().withLevel(FeatureLevel.HIGHEST));
                 old.awaitReady();
             }
             int operator = old.addClient();
             assertEquals(FeatureLevel.V2, old.node(0).cluster().status().level());
             assertEquals(
-                    FeatureLevel.V3,
+                    FeatureLevel.HIGHEST,
                     old.call(operator, () -> old.node(operator).cluster().upgrade()));
         }
     }

@@ -1,0 +1,37 @@
+package io.sinkron.machine.queue;
+
+import io.sinkron.common.FeatureLevel;
+import io.sinkron.queue.QueueSettings;
+import io.sinkron.spi.QueueOp;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The feature level that an operation on a queue needs. The cluster, its store of queues and a client's member must all
+ * know that level, because an earlier release would ignore a part of the operation.
+ *
+ * @param feature the call or setting that needs the level, as users know it
+ */
+@NullMarked
+public record NeededLevel(int level, String feature) {
+    private static final NeededLevel ANY = new NeededLevel(FeatureLevel.V1, "a queue");
+
+    /** Returns the highest level that a part of the operation needs. */
+    public static NeededLevel of(QueueOp op) {
+        if (op instanceof QueueOp.Nack nack && nack.isPostponed()) {
+            return new NeededLevel(FeatureLevel.V3, "postpone");
+        } else if (op instanceof QueueOp.Configure configure) {
+            QueueSettings settings = configure.settings();
+            if (settings.maxBytes() > 0) {
+                return new NeededLevel(FeatureLevel.V3, "maxBytes");
+            } else if (settings.deduplicationWindowMillis() != QueueSettings.DEFAULT.deduplicationWindowMillis()) {
+                return new NeededLevel(FeatureLevel.V2, "deduplicationWindow");
+            }
+        }
+        return ANY;
+    }
+
+    /** Returns the level that a request's operation needs. Every level has the other requests. */
+    public static NeededLevel of(QueueRequest request) {
+        return request instanceof QueueRequest.Operate operate ? of(operate.operation()) : ANY;
+    }
+}
