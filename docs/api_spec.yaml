@@ -11,15 +11,16 @@ info:
     - Names in paths are percent-decoded UTF-8 of 1 to 512 bytes, `/` as `%2F`; `%2E` is no path step and `+` is a plus. In a query, `+` is
       a space and `%2B` a plus; in `prefix`, `after`, `key` and `queue`, `+` is a plus where only that reading finds a name. Keywords in a
       query may have any letter case. Base64 may have line ends, and a body may have a byte order mark
-      or be UTF-16. Unknown query parameters are ignored. Fields that this document doesn't know are refused, as are duplicate members and nesting beyond 200 levels.
+      or be UTF-16. Unknown query parameters are ignored. A request is refused if it has a field that this document doesn't know, a duplicate member, or nesting beyond 200 levels.
       Content types aren't checked. A POST or PUT whose fields are all optional may come without a body.
+    - An answer may gain fields in a later release. A client must ignore the fields that it doesn't know.
     - HEAD is answered as GET. A wrong verb is 405 with `Allow`.
     - Errors are RFC 9457 problems, see the schema Problem.
     - `Host` must be an IP address, `localhost` or one of the server's own names, and `Origin`, where there is one, the address that the request is
       sent to: web pages of other sites are refused with 403.
     - A waiting call ends when its client disconnects: what it waited for is cancelled, and what had just been granted or delivered is given
       back. Over HTTP/1.0 a closed input is a disconnect. Over HTTP/1.1 closing only the sending half is none; such a client may see interim
-      answers with status 100.
+      answers with status 100. Over TLS, `close_notify` is always a disconnect.
     - Requests of one connection are handled one after the other, in order.
     - Every answer names the node that answered (`Sinkron-Node`) and the epoch of the view that it acts in (`Sinkron-Epoch`).
     - Any request with `at=n2` in its query is answered by the node `n2`, with what that node sees and has. It is 400 with `field` `at` if the
@@ -98,7 +99,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [sessions]
                 properties:
                   sessions:
@@ -206,7 +207,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [locks]
                 properties:
                   locks:
@@ -264,7 +265,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [lock, released]
                 properties:
                   lock: {type: string}
@@ -316,7 +317,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [lock, mode, session, owner, token, holds]
                 properties:
                   lock: {type: string}
@@ -326,7 +327,7 @@ paths:
                   token:
                     allOf: [{$ref: '#/components/schemas/Token'}]
                     description: The fencing token; it grows with every grant of any lock.
-                  holds: {type: integer, minimum: 1, description: How deep the lock is held now.}
+                  holds: {type: integer, format: int32, minimum: 1, description: How deep the lock is held now.}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -377,11 +378,11 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [lock, holds]
                 properties:
                   lock: {type: string}
-                  holds: {type: integer, minimum: 0, description: '0: free of this owner.'}
+                  holds: {type: integer, format: int32, minimum: 0, description: '0: free of this owner.'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -444,14 +445,14 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [locks]
                 properties:
                   locks:
                     type: array
                     items:
                       type: object
-                      additionalProperties: false
+                      additionalProperties: true
                       required: [lock, mode, token]
                       properties:
                         lock: {type: string}
@@ -492,7 +493,7 @@ paths:
               properties:
                 session: {$ref: '#/components/schemas/Name'}
                 owner: {$ref: '#/components/schemas/OwnerName'}
-                token: {type: integer, minimum: 1, maximum: 9007199254740991}
+                token: {type: integer, format: int64, minimum: 1, maximum: 9007199254740991}
                 wait_ms: {type: integer, minimum: 0, maximum: 600000, default: 0}
       responses:
         '200':
@@ -501,7 +502,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [lock, mode, session, owner, token, holds]
                 properties:
                   lock: {type: string}
@@ -511,7 +512,7 @@ paths:
                   token:
                     allOf: [{$ref: '#/components/schemas/Token'}]
                     description: The fencing token; it grows with every grant of any lock.
-                  holds: {type: integer, minimum: 1, description: How deep the lock is held now.}
+                  holds: {type: integer, format: int32, minimum: 1, description: How deep the lock is held now.}
         '400': {$ref: '#/components/responses/BadRequest'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '409':
@@ -555,7 +556,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [lock, mode, session, owner, token, holds]
                 properties:
                   lock: {type: string}
@@ -565,7 +566,7 @@ paths:
                   token:
                     allOf: [{$ref: '#/components/schemas/Token'}]
                     description: The fencing token; it grows with every grant of any lock.
-                  holds: {type: integer, minimum: 1, description: How deep the lock is held now.}
+                  holds: {type: integer, format: int32, minimum: 1, description: How deep the lock is held now.}
         '400': {$ref: '#/components/responses/BadRequest'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '409':
@@ -592,14 +593,14 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [edges, deadlocks]
                 properties:
                   edges:
                     type: array
                     items:
                       type: object
-                      additionalProperties: false
+                      additionalProperties: true
                       required: [from, to, lock]
                       properties:
                         from: {$ref: '#/components/schemas/Owner'}
@@ -610,10 +611,10 @@ paths:
                     maxItems: 100
                     items:
                       type: object
-                      additionalProperties: false
+                      additionalProperties: true
                       required: [at_ms, cycle]
                       properties:
-                        at_ms: {type: integer}
+                        at_ms: {type: integer, format: int64}
                         cycle: {$ref: '#/components/schemas/Cycle'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -645,19 +646,19 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [ticks]
                 properties:
                   ticks:
                     type: array
                     items:
                       type: object
-                      additionalProperties: false
+                      additionalProperties: true
                       required: [name, tick, began_at_ms]
                       properties:
                         name: {type: string, description: Of the job and of its lock.}
                         tick: {type: integer, format: int64}
-                        began_at_ms: {type: integer, description: 'When the job got its lock, in cluster time.'}
+                        began_at_ms: {type: integer, format: int64, description: 'When the job got its lock, in cluster time.'}
                   next: {$ref: '#/components/schemas/Next'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -685,7 +686,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [name, deleted]
                 properties:
                   name: {type: string}
@@ -723,7 +724,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [queues]
                 properties:
                   queues:
@@ -774,13 +775,15 @@ paths:
                 max_length: {type: integer, minimum: 0, maximum: 1000000000, default: 0}
                 max_bytes:
                   type: integer
+                  format: int64
                   minimum: 0
                   maximum: 1000000000000000
                   default: 0
                   description: The most bytes of its messages, each with about 400 bytes of bookkeeping. Another value than 0 needs feature level 3.
-                retention_ms: {type: integer, minimum: 0, maximum: 2592000000, default: 0}
+                retention_ms: {type: integer, format: int64, minimum: 0, maximum: 2592000000, default: 0}
                 dedup_window_ms:
                   type: integer
+                  format: int64
                   minimum: 1000
                   maximum: 2592000000
                   default: 86400000
@@ -869,7 +872,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [messages]
                 properties:
                   messages:
@@ -877,7 +880,7 @@ paths:
                     minItems: 1
                     items:
                       type: object
-                      additionalProperties: false
+                      additionalProperties: true
                       required: [id, deduplicated]
                       properties:
                         id: {type: string}
@@ -934,7 +937,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [messages]
                 properties:
                   messages:
@@ -985,10 +988,10 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [acked, stale]
                 properties:
-                  acked: {type: integer, minimum: 0}
+                  acked: {type: integer, format: int32, minimum: 0}
                   stale: {$ref: '#/components/schemas/Stale'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -1021,7 +1024,7 @@ paths:
               required: [receipts]
               properties:
                 receipts: {$ref: '#/components/schemas/Receipts'}
-                delay_ms: {type: integer, minimum: 0, maximum: 2592000000, default: 0}
+                delay_ms: {type: integer, format: int64, minimum: 0, maximum: 2592000000, default: 0}
                 dead_letter: {type: boolean, default: false}
                 reason: {type: string, description: Cut after 1 024 bytes.}
                 unhandled:
@@ -1037,10 +1040,10 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [returned, stale]
                 properties:
-                  returned: {type: integer, minimum: 0}
+                  returned: {type: integer, format: int32, minimum: 0}
                   stale: {$ref: '#/components/schemas/Stale'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -1076,7 +1079,7 @@ paths:
               required: [receipts, delay_ms]
               properties:
                 receipts: {$ref: '#/components/schemas/Receipts'}
-                delay_ms: {type: integer, minimum: 0, maximum: 2592000000}
+                delay_ms: {type: integer, format: int64, minimum: 0, maximum: 2592000000}
       responses:
         '200':
           description: Which were postponed.
@@ -1084,10 +1087,10 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [postponed, stale]
                 properties:
-                  postponed: {type: integer, minimum: 0}
+                  postponed: {type: integer, format: int32, minimum: 0}
                   stale: {$ref: '#/components/schemas/Stale'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -1128,10 +1131,10 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [extended, stale]
                 properties:
-                  extended: {type: integer, minimum: 0}
+                  extended: {type: integer, format: int32, minimum: 0}
                   stale: {$ref: '#/components/schemas/Stale'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -1174,7 +1177,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [messages]
                 properties:
                   messages:
@@ -1204,10 +1207,10 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [purged]
                 properties:
-                  purged: {type: integer, minimum: 0}
+                  purged: {type: integer, format: int64, minimum: 0}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1237,7 +1240,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [cancelled]
                 properties:
                   cancelled: {type: boolean}
@@ -1273,6 +1276,7 @@ paths:
               properties:
                 delay_ms:
                   type: integer
+                  format: int64
                   minimum: 0
                   maximum: 2592000000
                   description: How long the message stays hidden from now on; 0 delivers it now.
@@ -1284,7 +1288,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [rescheduled]
                 properties:
                   rescheduled: {type: boolean}
@@ -1370,6 +1374,8 @@ paths:
                 max: {type: integer, minimum: 1, maximum: 1000000, description: At most so many; all if left out.}
                 ids:
                   type: array
+                  # Without this a generated Java client sends an empty list when its caller has set none.
+                  x-nullable: true
                   minItems: 1
                   maxItems: 500
                   items: {type: string, minLength: 1, maxLength: 128}
@@ -1405,14 +1411,14 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [lines, capacity, size, stats]
                 properties:
                   lines:
                     type: array
                     items:
                       type: object
-                      additionalProperties: false
+                      additionalProperties: true
                       required: [key, state, version, dirty]
                       properties:
                         key: {type: string}
@@ -1420,18 +1426,18 @@ paths:
                         state: {enum: [M, E, S]}
                         version: {$ref: '#/components/schemas/Version'}
                         dirty: {type: boolean, description: Whether main memory has an older value.}
-                  capacity: {type: integer, minimum: 0, description: In lines.}
-                  size: {type: integer, minimum: 0, description: In lines.}
+                  capacity: {type: integer, format: int64, minimum: 0, description: In lines.}
+                  size: {type: integer, format: int64, minimum: 0, description: In lines.}
                   stats:
                     type: object
-                    additionalProperties: false
+                    additionalProperties: true
                     required: [hits, misses, invalidations, write_backs, evictions]
                     properties:
-                      hits: {type: integer, minimum: 0}
-                      misses: {type: integer, minimum: 0}
-                      invalidations: {type: integer, minimum: 0}
-                      write_backs: {type: integer, minimum: 0}
-                      evictions: {type: integer, minimum: 0}
+                      hits: {type: integer, format: int64, minimum: 0}
+                      misses: {type: integer, format: int64, minimum: 0}
+                      invalidations: {type: integer, format: int64, minimum: 0}
+                      write_backs: {type: integer, format: int64, minimum: 0}
+                      evictions: {type: integer, format: int64, minimum: 0}
                   next:
                     type: string
                     description: What to give as `after` for the next page; missing on the last one.
@@ -1464,11 +1470,10 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [key, version, state, hit]
-                oneOf:
-                  - required: [value]
-                  - required: [value_base64]
+                description: Has exactly one of `value` and `value_base64`.
+                x-exactly-one-of: [value, value_base64]
                 properties:
                   key: {type: string}
                   value: {type: string}
@@ -1510,16 +1515,15 @@ paths:
             schema:
               type: object
               additionalProperties: false
-              oneOf:
-                - required: [value]
-                - required: [value_base64]
+              description: Has exactly one of `value` and `value_base64`.
+              x-exactly-one-of: [value, value_base64]
               properties:
                 value: {type: string}
                 value_base64: {type: string, contentEncoding: base64}
                 if_version:
                   allOf: [{$ref: '#/components/schemas/Version'}]
                   description: Write only if the key has this version; 0 only if it is absent.
-                ttl_ms: {type: integer, minimum: 1, maximum: 2592000000, description: How long the value lives; for ever if left out.}
+                ttl_ms: {type: integer, format: int64, minimum: 1, maximum: 2592000000, description: How long the value lives; for ever if left out.}
                 durability:
                   enum: [backed_up, write_through, write_back]
                   default: backed_up
@@ -1535,12 +1539,12 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [key, version, state]
                 properties:
                   key: {type: string}
                   version: {$ref: '#/components/schemas/Version'}
-                  state: {const: M}
+                  state: {type: string, const: M}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1572,7 +1576,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [key, deleted]
                 properties:
                   key: {type: string}
@@ -1605,7 +1609,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [key, home, states]
                 properties:
                   key: {type: string}
@@ -1639,23 +1643,23 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [node, leader, term, commit_index, applied_index, view, state, members]
                 properties:
                   node: {type: string}
                   leader: {type: [string, 'null'], description: As far as this node knows.}
                   client: {type: boolean, description: 'Whether this node is a client. It is not among the members then, and reports what its member knows.'}
-                  term: {type: integer, minimum: 0}
-                  commit_index: {type: integer, minimum: 0}
-                  applied_index: {type: integer, minimum: 0}
-                  feature_level: {type: integer, minimum: 1, description: 'The cluster''s, as far as this node knows. Release 0.1.0 has the level 1 and omits the field.'}
-                  tolerable_failures: {type: integer, minimum: 0, description: 'How many more members may fail before the cluster stops serving; 0 without a leader.'}
+                  term: {type: integer, format: int64, minimum: 0}
+                  commit_index: {type: integer, format: int64, minimum: 0}
+                  applied_index: {type: integer, format: int64, minimum: 0}
+                  feature_level: {type: integer, format: int32, minimum: 1, description: 'The cluster''s, as far as this node knows. Release 0.1.0 has the level 1 and omits the field.'}
+                  tolerable_failures: {type: integer, format: int32, minimum: 0, description: 'How many more members may fail before the cluster stops serving; 0 without a leader.'}
                   view:
                     type: object
-                    additionalProperties: false
+                    additionalProperties: true
                     required: [epoch, live]
                     properties:
-                      epoch: {type: integer, minimum: 0}
+                      epoch: {type: integer, format: int64, minimum: 0}
                       live:
                         type: array
                         items: {type: string}
@@ -1666,7 +1670,7 @@ paths:
                     description: The clients that this node serves, 4,096 at most. Ask each member for its own.
                     items:
                       type: object
-                      additionalProperties: false
+                      additionalProperties: true
                       required: [id, name, address]
                       properties:
                         id: {type: string, description: 'Its name, a dot, and a random part that differs at each start.'}
@@ -1780,7 +1784,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [leader]
                 properties:
                   leader: {type: string}
@@ -1818,10 +1822,10 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [feature_level]
                 properties:
-                  feature_level: {type: integer, minimum: 1}
+                  feature_level: {type: integer, format: int32, minimum: 1}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1850,7 +1854,7 @@ paths:
           description: The backup, which ends with its checksum.
           content:
             application/octet-stream:
-              schema: {type: string}
+              schema: {type: string, format: binary}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1900,7 +1904,7 @@ paths:
               additionalProperties: false
               required: [value]
               properties:
-                value: {type: integer, minimum: 0}
+                value: {type: integer, format: int64, minimum: 0}
       responses:
         '200': {$ref: '#/components/responses/Settings'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -1937,19 +1941,19 @@ paths:
               schema:
                 oneOf:
                   - type: object
-                    additionalProperties: false
+                    additionalProperties: true
                     required: [epoch, shares]
                     properties:
-                      epoch: {type: integer, minimum: 0}
+                      epoch: {type: integer, format: int64, minimum: 0}
                       shares:
                         type: object
                         minProperties: 1
                         additionalProperties: {type: number, minimum: 0, maximum: 1}
                   - type: object
-                    additionalProperties: false
+                    additionalProperties: true
                     required: [epoch, owner, preference]
                     properties:
-                      epoch: {type: integer, minimum: 0}
+                      epoch: {type: integer, format: int64, minimum: 0}
                       owner: {type: string}
                       preference:
                         type: array
@@ -1978,10 +1982,10 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [status]
                 properties:
-                  status: {const: live}
+                  status: {type: string, const: live}
         '400': {$ref: '#/components/responses/BadRequest'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/RequestTimeout'}
@@ -2008,10 +2012,10 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [status, state]
                 properties:
-                  status: {const: ready}
+                  status: {type: string, const: ready}
                   state: {$ref: '#/components/schemas/StateUse'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -2045,7 +2049,7 @@ paths:
             application/json:
               schema:
                 type: object
-                additionalProperties: false
+                additionalProperties: true
                 required: [node, status, ready, findings, asked, not_asked]
                 properties:
                   node: {type: string}
@@ -2053,7 +2057,7 @@ paths:
                   ready:
                     type: object
                     description: Whether this node serves each service.
-                    additionalProperties: false
+                    additionalProperties: true
                     required: [locks, queues, caches]
                     properties:
                       locks: {type: boolean}
@@ -2188,10 +2192,10 @@ components:
       schema: {type: string}
     Authenticate:
       description: How to authenticate.
-      schema: {const: Bearer}
+      schema: {type: string, const: Bearer}
     RetryAfter:
       description: Seconds to wait before the next try.
-      schema: {type: integer, minimum: 1}
+      schema: {type: integer, format: int32, minimum: 1}
   parameters:
     timeout:
       name: timeout_ms
@@ -2274,7 +2278,7 @@ components:
         application/json:
           schema:
             type: object
-            additionalProperties: false
+            additionalProperties: true
             required: [members]
             properties:
               members: {$ref: '#/components/schemas/Members'}
@@ -2284,12 +2288,12 @@ components:
         application/json:
           schema:
             type: object
-            additionalProperties: false
+            additionalProperties: true
             required: [settings]
             properties:
               settings:
                 type: object
-                additionalProperties: {type: integer}
+                additionalProperties: {type: integer, format: int64}
     ChangeInProgress:
       description: Another change of the members isn't finished.
       content:
@@ -2389,7 +2393,7 @@ components:
     Service: {enum: [locks, queues, caches]}
     Finding:
       type: object
-      additionalProperties: false
+      additionalProperties: true
       required: [code, severity, services, subject, message, action, nodes]
       properties:
         code: {type: string, description: 'Never changes its meaning. The manual explains each, under Troubleshooting.'}
@@ -2409,7 +2413,7 @@ components:
       description: As the node asked knows to be committed; empty at a node that joins and hasn't heard of any.
       items:
         type: object
-        additionalProperties: false
+        additionalProperties: true
         required: [id, address, http, role, voter, live]
         properties:
           id: {type: string}
@@ -2419,7 +2423,7 @@ components:
           release: {type: string, description: The release of Sinkron that it runs; empty if this node never saw it live.}
           voter: {type: boolean, description: Whether it counts for majorities; a node that is to vote catches up first.}
           live: {type: boolean}
-          clients: {type: integer, minimum: 0, description: 'How many clients it serves, some seconds ago at most. Callers of its HTTP API are not counted.'}
+          clients: {type: integer, format: int32, minimum: 0, description: 'How many clients it serves, some seconds ago at most. Callers of its HTTP API are not counted.'}
     Name:
       type: string
       minLength: 1
@@ -2443,8 +2447,8 @@ components:
       maxLength: 128
       description: For people; 1 to 128 bytes.
     Mode: {enum: [exclusive, shared]}
-    Token: {type: integer, minimum: 0, maximum: 9007199254740991}
-    Version: {type: integer, minimum: 0, maximum: 9007199254740991}
+    Token: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
+    Version: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
     VisibilityTimeout: {type: integer, minimum: 1000, maximum: 43200000}
     Receipts:
       type: array
@@ -2456,32 +2460,32 @@ components:
       items: {type: string}
     Session:
       type: object
-      additionalProperties: false
+      additionalProperties: true
       required: [session, ttl_ms]
       properties:
         session: {type: string}
         ttl_ms: {type: integer, minimum: 1000, maximum: 3600000}
     Owner:
       type: object
-      additionalProperties: false
+      additionalProperties: true
       required: [session, owner]
       properties:
         session: {type: string}
         owner: {type: string}
     SessionView:
       type: object
-      additionalProperties: false
+      additionalProperties: true
       required: [session, label, ttl_ms, node, holds, waits]
       properties:
         session: {type: string}
         label: {type: string}
-        ttl_ms: {type: integer}
+        ttl_ms: {type: integer, format: int64}
         node: {type: string, description: Where it was opened.}
         holds:
           type: array
           items:
             type: object
-            additionalProperties: false
+            additionalProperties: true
             required: [lock, owner, mode, token]
             properties:
               lock: {type: string}
@@ -2492,26 +2496,26 @@ components:
           type: array
           items:
             type: object
-            additionalProperties: false
+            additionalProperties: true
             required: [lock, owner, mode, position]
             properties:
               lock: {type: string}
               owner: {type: string}
               mode: {$ref: '#/components/schemas/Mode'}
-              position: {type: integer, minimum: 1}
+              position: {type: integer, format: int32, minimum: 1}
     Holder:
       type: object
-      additionalProperties: false
+      additionalProperties: true
       required: [session, owner, mode, token, holds]
       properties:
         session: {type: string}
         owner: {type: string}
         mode: {$ref: '#/components/schemas/Mode'}
         token: {$ref: '#/components/schemas/Token'}
-        holds: {type: integer, minimum: 1}
+        holds: {type: integer, format: int32, minimum: 1}
     LockView:
       type: object
-      additionalProperties: false
+      additionalProperties: true
       required: [lock, holders, waiters]
       properties:
         lock: {type: string}
@@ -2520,27 +2524,28 @@ components:
           items: {$ref: '#/components/schemas/Holder'}
         kept_ms:
           type: integer
+          format: int64
           minimum: 1
           description: For how long nobody gets the lock after its last hold, because that asked for a least time. Missing otherwise.
         waiters:
           type: array
           items:
             type: object
-            additionalProperties: false
+            additionalProperties: true
             required: [session, owner, mode, position, waited_ms]
             properties:
               session: {type: string}
               owner: {type: string}
               mode: {$ref: '#/components/schemas/Mode'}
-              position: {type: integer, minimum: 1}
-              waited_ms: {type: integer, minimum: 0}
+              position: {type: integer, format: int32, minimum: 1}
+              waited_ms: {type: integer, format: int64, minimum: 0}
     Cycle:
       type: array
       minItems: 1
       description: In wait order, from the requester back to it.
       items:
         type: object
-        additionalProperties: false
+        additionalProperties: true
         required: [session, owner, waits_for, mode, held_by, held_mode]
         properties:
           session: {type: string}
@@ -2554,50 +2559,53 @@ components:
           held_mode: {$ref: '#/components/schemas/Mode'}
     QueueSettings:
       type: object
-      additionalProperties: false
+      additionalProperties: true
       required: [visibility_timeout_ms, max_deliveries, dead_letter, max_length, retention_ms]
       properties:
         visibility_timeout_ms: {$ref: '#/components/schemas/VisibilityTimeout'}
-        max_deliveries: {type: integer, minimum: 0, description: '0: no bound.'}
+        max_deliveries: {type: integer, format: int32, minimum: 0, description: '0: no bound.'}
         dead_letter:
           type: [string, 'null']
           description: |
             Where dead messages go, those that still wait included; without one they are dropped. Where dead-letter queues lead back to this one, its dead
             messages wait until another is named.
-        max_length: {type: integer, minimum: 0, description: '0: no bound.'}
-        max_bytes: {type: integer, minimum: 0, description: '0: no bound.'}
-        retention_ms: {type: integer, minimum: 0, description: '0: no bound.'}
-        dedup_window_ms: {type: integer, minimum: 1000, description: How long a `dedup_id` is remembered.}
+        max_length: {type: integer, format: int64, minimum: 0, description: '0: no bound.'}
+        max_bytes: {type: integer, format: int64, minimum: 0, description: '0: no bound.'}
+        retention_ms: {type: integer, format: int64, minimum: 0, description: '0: no bound.'}
+        dedup_window_ms: {type: integer, format: int64, minimum: 1000, description: How long a `dedup_id` is remembered.}
     Next:
       type: string
       description: What to give as `after` for the next page; missing on the last one.
     QueueStats:
       type: object
-      additionalProperties: false
+      additionalProperties: true
       required: [queue, owner, epoch, ready, delayed, moving, in_flight, dead, enqueued, acked, removed, oldest_age_ms, paused, settings]
       properties:
         queue: {type: string}
         owner: {type: string, description: The node that serves it.}
-        epoch: {type: integer, minimum: 0}
-        ready: {type: integer, minimum: 0}
-        delayed: {type: integer, minimum: 0, description: 'Hidden, until their delay is over or another queue has taken them.'}
+        epoch: {type: integer, format: int64, minimum: 0}
+        ready: {type: integer, format: int64, minimum: 0}
+        delayed: {type: integer, format: int64, minimum: 0, description: 'Hidden, until their delay is over or another queue has taken them.'}
         moving:
           type: integer
+          format: int64
           minimum: 0
           description: How many of the delayed ones wait for another queue, dead letters whose queue is full above all.
-        in_flight: {type: integer, minimum: 0}
-        dead: {type: integer, minimum: 0, description: 'How many died since the queue was made: moved, about to move, or dropped.'}
+        in_flight: {type: integer, format: int64, minimum: 0}
+        dead: {type: integer, format: int64, minimum: 0, description: 'How many died since the queue was made: moved, about to move, or dropped.'}
         enqueued:
           type: integer
+          format: int64
           minimum: 0
           description: |
             How many messages were stored since the queue was made: `ready` + `delayed` - `moving` + `in_flight` + `acked` + `dead` + `removed`.
-        acked: {type: integer, minimum: 0, description: How many were acknowledged since the queue was made.}
+        acked: {type: integer, format: int64, minimum: 0, description: How many were acknowledged since the queue was made.}
         removed:
           type: integer
+          format: int64
           minimum: 0
           description: 'How many have left in another way since the queue was made: expired, cancelled, purged, or redriven.'
-        oldest_age_ms: {type: integer, minimum: 0}
+        oldest_age_ms: {type: integer, format: int64, minimum: 0}
         paused: {type: boolean}
         settings: {$ref: '#/components/schemas/QueueSettings'}
     Headers:
@@ -2613,79 +2621,75 @@ components:
     NewMessage:
       type: object
       additionalProperties: false
-      oneOf:
-        - required: [body]
-        - required: [body_base64]
+      description: Has exactly one of `body` and `body_base64`.
+      x-exactly-one-of: [body, body_base64]
       properties:
         body: {type: string}
         body_base64: {type: string, contentEncoding: base64}
-        delay_ms: {type: integer, minimum: 0, maximum: 2592000000, default: 0}
+        delay_ms: {type: integer, format: int64, minimum: 0, maximum: 2592000000, default: 0}
         priority: {type: integer, minimum: 0, maximum: 9, default: 4, description: 9 is delivered first.}
         dedup_id: {type: string, minLength: 1, maxLength: 128}
         group: {type: string, minLength: 1, maxLength: 128, description: Messages of one group are delivered one at a time.}
-        ttl_ms: {type: integer, minimum: 1, maximum: 2592000000}
+        ttl_ms: {type: integer, format: int64, minimum: 1, maximum: 2592000000}
         headers: {$ref: '#/components/schemas/Headers'}
     Message:
       type: object
-      additionalProperties: false
+      additionalProperties: true
       required: [id, deliveries, priority, headers, enqueued_at_ms, visible_until_ms]
-      oneOf:
-        - required: [body]
-        - required: [body_base64]
+      description: Has exactly one of `body` and `body_base64`.
+      x-exactly-one-of: [body, body_base64]
       properties:
         id: {type: string}
-        receipt: false
         body: {type: string}
         body_base64: {type: string, contentEncoding: base64}
-        deliveries: {type: integer, minimum: 0}
+        deliveries: {type: integer, format: int32, minimum: 0}
         priority: {type: integer, minimum: 0, maximum: 9}
         group: {type: string}
         headers: {$ref: '#/components/schemas/StoredHeaders'}
-        enqueued_at_ms: {type: integer}
-        visible_until_ms: {type: integer, description: 'When the delivery ends by itself, or the delay; 0 for a ready message, and one that waits for another queue.'}
+        enqueued_at_ms: {type: integer, format: int64}
+        visible_until_ms: {type: integer, format: int64, description: 'When the delivery ends by itself, or the delay; 0 for a ready message, and one that waits for another queue.'}
     Delivery:
       type: object
-      additionalProperties: false
+      additionalProperties: true
       required: [id, receipt, deliveries, priority, headers, enqueued_at_ms, visible_until_ms]
-      oneOf:
-        - required: [body]
-        - required: [body_base64]
+      description: Has exactly one of `body` and `body_base64`.
+      x-exactly-one-of: [body, body_base64]
       properties:
         id: {type: string}
         receipt: {type: string, minLength: 1, description: Names this delivery.}
         body: {type: string}
         body_base64: {type: string, contentEncoding: base64, description: 'Where the body was sent so, or isn''t UTF-8.'}
-        deliveries: {type: integer, minimum: 1, description: This one included.}
+        deliveries: {type: integer, format: int32, minimum: 1, description: This one included.}
         priority: {type: integer, minimum: 0, maximum: 9}
         group: {type: string}
         headers: {$ref: '#/components/schemas/StoredHeaders'}
-        enqueued_at_ms: {type: integer}
-        visible_until_ms: {type: integer}
+        enqueued_at_ms: {type: integer, format: int64}
+        visible_until_ms: {type: integer, format: int64}
     StateUse:
       type: object
       description: >-
         How full the replicated state is: messages, cache memory, locks, sessions, and what is remembered of requests. At its budget, what adds is refused: enqueues
         as `queue-full`, the rest as `unavailable` with the reason `state-full`.
-      additionalProperties: false
+      additionalProperties: true
       required: [bytes, full]
       properties:
-        bytes: {type: integer, minimum: 0, description: What it occupies in each node's memory.}
-        budget_bytes: {type: integer, minimum: 1, description: The smallest member's budget; missing until one is known.}
+        bytes: {type: integer, format: int64, minimum: 0, description: What it occupies in each node's memory.}
+        budget_bytes: {type: integer, format: int64, minimum: 1, description: The smallest member's budget; missing until one is known.}
         full: {type: boolean, description: Whether new messages and longer cache values are refused.}
         by_kind:
           type: object
           description: The parts of `bytes`. This and the following fields are only in `GET /cluster`.
-          additionalProperties: false
+          additionalProperties: true
           required: [messages, queues, deduplication_ids, idempotency_keys, caches, locks, answers]
           properties:
-            messages: {type: integer, minimum: 0}
-            queues: {type: integer, minimum: 0, description: The queues without their contents.}
-            deduplication_ids: {type: integer, minimum: 0}
-            idempotency_keys: {type: integer, minimum: 0, description: Those of enqueues.}
-            caches: {type: integer, minimum: 0}
-            locks: {type: integer, minimum: 0, description: 'Sessions, holds and waits.'}
-            answers: {type: integer, minimum: 0, description: Answers that are kept until their callers have them.}
-            ticks: {type: integer, minimum: 0, description: The last ticks of scheduled jobs.}
+            messages: {type: integer, format: int64, minimum: 0}
+            queues: {type: integer, format: int64, minimum: 0, description: The queues without their contents.}
+            deduplication_ids: {type: integer, format: int64, minimum: 0}
+            idempotency_keys: {type: integer, format: int64, minimum: 0, description: Those of enqueues.}
+            caches: {type: integer, format: int64, minimum: 0}
+            locks: {type: integer, format: int64, minimum: 0, description: 'Sessions, holds and waits.'}
+            answers: {type: integer, format: int64, minimum: 0, description: Answers that are kept until their callers have them.}
+            ticks: {type: integer, format: int64, minimum: 0, description: The last ticks of scheduled jobs.}
         largest_queues: {$ref: '#/components/schemas/LargestNames'}
         largest_caches: {$ref: '#/components/schemas/LargestNames'}
         caches:
@@ -2694,18 +2698,19 @@ components:
           maxItems: 1024
           items:
             type: object
-            additionalProperties: false
+            additionalProperties: true
             required: [name, entries, bytes, loaded_bytes, keeps_loaded, evictions]
             properties:
               name: {type: string, description: Empty for the cache of this API.}
-              entries: {type: integer, minimum: 0}
-              bytes: {type: integer, minimum: 0, description: 'Keys and values, and about 220 bytes for each entry.'}
-              loaded_bytes: {type: integer, minimum: 0, description: The room that its loaded values take.}
+              entries: {type: integer, format: int64, minimum: 0}
+              bytes: {type: integer, format: int64, minimum: 0, description: 'Keys and values, and about 220 bytes for each entry.'}
+              loaded_bytes: {type: integer, format: int64, minimum: 0, description: The room that its loaded values take.}
               keeps_loaded: {type: boolean, description: Whether its loaded values stay as those that were put do.}
-              evictions: {type: integer, minimum: 0, description: Entries that the cluster has evicted. Without Redis each member counts from its own start.}
-              max_stored_bytes: {type: integer, minimum: 0, description: Its bound; missing without one.}
+              evictions: {type: integer, format: int64, minimum: 0, description: Entries that the cluster has evicted. Without Redis each member counts from its own start.}
+              max_stored_bytes: {type: integer, format: int64, minimum: 0, description: Its bound; missing without one.}
         forgotten_early:
           type: integer
+          format: int64
           minimum: 0
           description: Deduplication ids and idempotency keys that were forgotten before their time, because they may take only a third of the budget.
     LargestNames:
@@ -2714,14 +2719,15 @@ components:
       maxItems: 5
       items:
         type: object
-        additionalProperties: false
+        additionalProperties: true
         required: [name, bytes]
         properties:
           name: {type: string}
-          bytes: {type: integer, minimum: 1}
+          bytes: {type: integer, format: int64, minimum: 1}
     Problem:
       type: object
       description: An error (RFC 9457).
+      additionalProperties: true
       required: [type, title, status, detail, code, retryable, outcome]
       properties:
         type: {type: string, pattern: '^urn:sinkron:problem:[a-z-]+$'}
@@ -2732,145 +2738,183 @@ components:
         retryable: {type: boolean, description: Whether the same request may succeed later.}
         outcome: {enum: [not_applied, applied, unknown], description: Whether the request had its effect.}
     BadRequestProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      required: [field]
-      properties:
-        status: {const: 400}
-        code: {const: bad-request}
-        field:
-          type: string
-          description: A path such as `messages[2].priority`, the name of a path, query or header part, or empty for malformed JSON or HTTP.
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - required: [field]
+          properties:
+            status: {type: integer, format: int32, const: 400}
+            code: {type: string, const: bad-request}
+            field:
+              type: string
+              description: A path such as `messages[2].priority`, the name of a path, query or header part, or empty for malformed JSON or HTTP.
     ForbiddenProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      properties:
-        status: {const: 403}
-        code: {const: forbidden}
-        retryable: {const: false}
-        outcome: {const: not_applied}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - properties:
+            status: {type: integer, format: int32, const: 403}
+            code: {type: string, const: forbidden}
+            retryable: {const: false}
+            outcome: {type: string, const: not_applied}
     NoSuchRouteProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      properties:
-        status: {const: 404}
-        code: {const: no-such-route}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - properties:
+            status: {type: integer, format: int32, const: 404}
+            code: {type: string, const: no-such-route}
     NoSuchKeyProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      properties:
-        status: {const: 404}
-        code: {const: no-such-key}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - properties:
+            status: {type: integer, format: int32, const: 404}
+            code: {type: string, const: no-such-key}
     NoSuchMemberProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      properties:
-        status: {const: 404}
-        code: {const: no-such-member}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - properties:
+            status: {type: integer, format: int32, const: 404}
+            code: {type: string, const: no-such-member}
     ChangeInProgressProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      properties:
-        status: {const: 409}
-        code: {const: change-in-progress}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - properties:
+            status: {type: integer, format: int32, const: 409}
+            code: {type: string, const: change-in-progress}
     NoSuchQueueProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      properties:
-        status: {const: 404}
-        code: {const: no-such-queue}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - properties:
+            status: {type: integer, format: int32, const: 404}
+            code: {type: string, const: no-such-queue}
     MethodNotAllowedProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      properties:
-        status: {const: 405}
-        code: {const: method-not-allowed}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - properties:
+            status: {type: integer, format: int32, const: 405}
+            code: {type: string, const: method-not-allowed}
     TooLargeProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      properties:
-        status: {const: 413}
-        code: {const: too-large}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - properties:
+            status: {type: integer, format: int32, const: 413}
+            code: {type: string, const: too-large}
     LockTimeoutProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      required: [holders, waited_ms]
-      properties:
-        status: {const: 409}
-        code: {const: lock-timeout}
-        holders:
-          type: array
-          items: {$ref: '#/components/schemas/Holder'}
-        waited_ms: {type: integer, minimum: 0}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - required: [holders, waited_ms]
+          properties:
+            status: {type: integer, format: int32, const: 409}
+            code: {type: string, const: lock-timeout}
+            holders:
+              type: array
+              items: {$ref: '#/components/schemas/Holder'}
+            waited_ms: {type: integer, format: int64, minimum: 0}
     DeadlockProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      required: [cycle]
-      properties:
-        status: {const: 409}
-        code: {const: deadlock}
-        cycle: {$ref: '#/components/schemas/Cycle'}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - required: [cycle]
+          properties:
+            status: {type: integer, format: int32, const: 409}
+            code: {type: string, const: deadlock}
+            cycle: {$ref: '#/components/schemas/Cycle'}
     NotHolderProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      properties:
-        status: {const: 409}
-        code: {const: not-holder}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - properties:
+            status: {type: integer, format: int32, const: 409}
+            code: {type: string, const: not-holder}
     SessionExpiredProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      properties:
-        status: {const: 410}
-        code: {const: session-expired}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - properties:
+            status: {type: integer, format: int32, const: 410}
+            code: {type: string, const: session-expired}
     VersionMismatchProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      required: [version]
-      properties:
-        status: {const: 412}
-        code: {const: version-mismatch}
-        version:
-          allOf: [{$ref: '#/components/schemas/Version'}]
-          description: The key's version; 0 if it is absent.
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - required: [version]
+          properties:
+            status: {type: integer, format: int32, const: 412}
+            code: {type: string, const: version-mismatch}
+            version:
+              allOf: [{$ref: '#/components/schemas/Version'}]
+              description: The key's version; 0 if it is absent.
     IdempotencyMismatchProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      properties:
-        status: {const: 422}
-        code: {const: idempotency-mismatch}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - properties:
+            status: {type: integer, format: int32, const: 422}
+            code: {type: string, const: idempotency-mismatch}
     QueueFullProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      properties:
-        status: {const: 429}
-        code: {const: queue-full}
-        retryable: {const: true}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - properties:
+            status: {type: integer, format: int32, const: 429}
+            code: {type: string, const: queue-full}
+            retryable: {const: true}
     UnavailableProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      required: [reason]
-      properties:
-        status: {const: 503}
-        code: {const: unavailable}
-        retryable: {const: true}
-        outcome: {const: not_applied}
-        reason: {type: string, minLength: 1}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - required: [reason]
+          properties:
+            status: {type: integer, format: int32, const: 503}
+            code: {type: string, const: unavailable}
+            retryable: {const: true}
+            outcome: {type: string, const: not_applied}
+            reason: {type: string, minLength: 1}
     NotReadyProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      required: [reason]
-      properties:
-        status: {const: 503}
-        code: {const: unavailable}
-        reason: {type: string, minLength: 1}
-        reasons:
-          type: array
-          items: {type: string}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - required: [reason]
+          properties:
+            status: {type: integer, format: int32, const: 503}
+            code: {type: string, const: unavailable}
+            reason: {type: string, minLength: 1}
+            reasons:
+              type: array
+              items: {type: string}
     OutcomeUnknownProblem:
-      allOf: [{$ref: '#/components/schemas/Problem'}]
-      unevaluatedProperties: false
-      properties:
-        status: {const: 504}
-        code: {const: outcome-unknown}
-        retryable: {const: true}
-        outcome: {const: unknown}
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - properties:
+            status: {type: integer, format: int32, const: 504}
+            code: {type: string, const: outcome-unknown}
+            retryable: {const: true}
+            outcome: {type: string, const: unknown}

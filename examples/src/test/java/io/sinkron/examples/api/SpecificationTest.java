@@ -3,9 +3,12 @@ package io.sinkron.examples.api;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.Specification;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The specification itself, and that the checks made with it can fail. */
@@ -15,6 +18,74 @@ class SpecificationTest {
     @Test
     void everyReferenceLeadsSomewhere() {
         assertEquals(List.of(), specification.danglingReferences());
+    }
+
+    /** A generator makes a 32-bit field of any other integer, and a Java client then cuts larger values. */
+    @Test
+    void everyIntegerHasAFormatOrASmallMaximum() {
+        assertEquals(List.of(), placesWhere(node -> {
+            boolean isSmall = node.has("maximum")
+                    ? node.path("maximum").canConvertToInt()
+                    : node.path("format").asText().equals("int32");
+            return node.path("type").asText().equals("integer")
+                    && !isSmall
+                    && !node.path("format").asText().equals("int64");
+        }));
+    }
+
+    /** A generator drops the fields of such a schema. Use {@code x-exactly-one-of}, and say the rule in words. */
+    @Test
+    void noAlternativeOnlyListsRequiredFields() {
+        assertEquals(
+                List.of(),
+                placesWhere(node -> Stream.of("oneOf", "anyOf")
+                        .flatMap(keyword -> node.path(keyword).valueStream())
+                        .anyMatch(alternative -> alternative.has("required") && !alternative.has("properties"))));
+    }
+
+    /** It takes an explicit {@code additionalProperties: true}: without it a generated Java client refuses new fields. */
+    @Test
+    void everyAnswerMayGainFields() {
+        List<String> closed = placesWhere(
+                node -> (node.has("properties") || node.path("allOf").size() > 1)
+                        && (!node.path("additionalProperties").booleanValue() || node.has("unevaluatedProperties")));
+        assertEquals(
+                List.of(),
+                closed.stream()
+                        .filter(place -> !place.contains("/requestBod") && !place.endsWith("/NewMessage"))
+                        .filter(place -> !place.endsWith("/allOf[]"))
+                        .toList());
+    }
+
+    private static List<String> placesWhere(Predicate<JsonNode> condition) {
+        return placesWhere(condition, "", Specification.published()).toList();
+    }
+
+    private static Stream<String> placesWhere(Predicate<JsonNode> condition, String place, JsonNode node) {
+        Stream<String> inner = node.isArray()
+                ? node.valueStream().flatMap(item -> placesWhere(condition, place + "[]", item))
+                : node.propertyStream()
+                        .flatMap(field -> placesWhere(condition, place + "/" + field.getKey(), field.getValue()));
+        return condition.test(node) ? Stream.concat(Stream.of(place), inner) : inner;
+    }
+
+    @Test
+    void aValueInBothFormsOrInNoneIsFound() {
+        for (String wrong : List.of("{}", "{'value':'v','value_base64':'dg=='}")) {
+            assertFalse(specification
+                    .requestErrors("POST /cache/{key}", ApiCaller.json(wrong))
+                    .isEmpty());
+        }
+    }
+
+    @Test
+    void aProblemWithAFieldTooManyIsFound() {
+        String right = "{'type':'urn:sinkron:problem:not-holder','title':'t','status':409,'detail':'d',"
+                + "'code':'not-holder','retryable':false,'outcome':'not_applied'}";
+        assertEquals(List.of(), specification.schemaErrors("NotHolderProblem", ApiCaller.json(right)));
+        assertFalse(specification
+                .schemaErrors("NotHolderProblem", ApiCaller.json(right.replace("}", ",'extra':1}")))
+                .isEmpty());
     }
 
     @Test

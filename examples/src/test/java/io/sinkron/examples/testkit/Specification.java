@@ -1,6 +1,7 @@
 package io.sinkron.examples.testkit;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaLocation;
@@ -19,7 +20,12 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The OpenAPI document, as something to check requests and answers with. Thread-safe. */
+/**
+ * The OpenAPI document, as something to check requests and answers with. Thread-safe.
+ *
+ * <p>The checks are stricter than the published document. That one lets an answer have unknown fields, so that a
+ * generated client survives an upgrade of the server. Here an answer may have only the fields that the document lists.
+ */
 public final class Specification {
     private static final String URI = "https://specification.invalid/api_spec.yaml";
     private static final List<String> METHODS = List.of("get", "put", "post", "delete");
@@ -30,17 +36,40 @@ public final class Specification {
 
     /** The document that the server serves. */
     public Specification() {
-        String yaml = new String(Api.specification(), StandardCharsets.UTF_8);
-        try {
-            document = new YAMLMapper().readTree(yaml);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        document = published();
+        tighten(document);
         String json = document.toString();
         registry = SchemaRegistry.withDialect(Dialects.getOpenApi31(), b -> b.schemas(Map.of(URI, json)));
     }
 
-    /** The whole document. */
+    /** Returns the document as users get it. */
+    public static JsonNode published() {
+        try {
+            return new YAMLMapper().readTree(new String(Api.specification(), StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Forbids unknown fields, and turns each {@code x-exactly-one-of} into a rule that a validator knows. */
+    private static void tighten(JsonNode node) {
+        node.forEach(Specification::tighten);
+        if (!(node instanceof ObjectNode schema)) {
+            return;
+        }
+        if (schema.path("additionalProperties").booleanValue()) {
+            schema.remove("additionalProperties");
+            // The schema Problem stays open, because each kind of problem extends it with fields of its own.
+            if (!schema.at("/properties/retryable/type").isTextual()) {
+                schema.put(schema.has("allOf") ? "unevaluatedProperties" : "additionalProperties", false);
+            }
+        }
+        for (JsonNode field : schema.path("x-exactly-one-of")) {
+            schema.withArray("oneOf").addObject().putArray("required").add(field);
+        }
+    }
+
+    /** Returns the whole document, in its strict form. */
     public JsonNode document() {
         return document;
     }
