@@ -75,6 +75,10 @@ class ReleasedStarterTest {
                 catalog.evict("apple");
                 StoredEntries.readAll(catalog);
                 assertEquals(List.of("product apple"), catalog.loads(), archive::toString);
+                // The object behind a stored token has ended with its process, so it is loaded once.
+                assertEquals("hello anna", catalog.greeting("anna").get());
+                assertEquals("hello anna", catalog.greeting("anna").get());
+                assertEquals(List.of("product apple", "greeting"), catalog.loads(), archive::toString);
             }
         }
     }

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Supplier;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.springframework.cache.annotation.CacheEvict;
@@ -80,6 +81,12 @@ final class StoredEntries {
             return loaded("sum", left + right);
         }
 
+        /** JSON can't carry this value, so the cluster keeps a token for it. */
+        @Cacheable("local")
+        public Supplier<String> greeting(String name) {
+            return loaded("greeting", () -> "hello " + name);
+        }
+
         @Cacheable("keys")
         public String name(Object key) {
             return loaded("name " + key, key.getClass().isRecord() ? "shelf" : "grüße");
@@ -126,6 +133,7 @@ final class StoredEntries {
         Path directory = Files.createTempDirectory("archive");
         try (ConfigurableApplicationContext app = start(directory)) {
             readAll(app.getBean(Catalog.class));
+            assertEquals("hello anna", app.getBean(Catalog.class).greeting("anna").get());
         }
         Archives.pack(directory, Path.of(arguments[0], ARCHIVE));
     }

@@ -25,7 +25,7 @@ class RestoreOptionsTest {
 
     @BeforeEach
     void unpack() throws IOException {
-        Archives.unpack(Release.LATEST.archives().resolve("backup.zip"), folder);
+        Archives.unpack(Release.V0_2_0.archives().resolve("backup.zip"), folder);
     }
 
     @Test

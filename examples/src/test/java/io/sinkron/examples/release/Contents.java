@@ -19,6 +19,10 @@ import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockStatus;
+import io.sinkron.lock.LockTimeoutException;
+import io.sinkron.queue.QueueFullException;
+import io.sinkron.cache.PutOptions;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.sinkron.queue.ClientQueues;
 import io.sinkron.queue.ClientQueues.ClientMessage;
 import io.sinkron.queue.Delivery;
@@ -50,6 +54,7 @@ final class Contents {
             .maxLength(1_000)
             .retention(Duration.ofDays(20));
     private static final QueueSettings WINDOW = SETTINGS.deduplicationWindow(Duration.ofDays(3));
+    private static final QueueSettings BOUNDED = SETTINGS.maxBytes(10_000);
 
     private final Sinkron node;
     private final String prefix;
@@ -69,6 +74,9 @@ final class Contents {
         if (node.cluster().status().level() >= FeatureLevel.V2) {
             writeSecondLevel();
         }
+        if (node.cluster().status().level() >= FeatureLevel.V3) {
+            writeThirdLevel();
+        }
     }
 
     /** Finds everything, and uses it up. */
@@ -78,6 +86,9 @@ final class Contents {
         checkCaches();
         if (fact("tick") != null) {
             checkSecondLevel();
+        }
+        if (fact("finished tick") != null) {
+            checkThirdLevel();
         }
     }
 
@@ -257,6 +268,58 @@ final class Contents {
         assertTrue(node.locks().runOnce(prefix + "job", number("tick") + 1, lock -> {}));
         assertEquals(WINDOW, queue("window").stats().settings());
         assertEquals(fact("in window"), queue("window").send(Message.of("again").deduplicationId("d")));
+    }
+
+    private void writeThirdLevel() throws Exception {
+        note("finished tick", 7);
+        assertTrue(node.locks().runUntilDone(LockRequest.exclusive(prefix + "invoices"), 7, lock -> {}));
+        acquire("first", LockRequest.exclusive(prefix + "labelled").label("the importer"), OPTIONS);
+
+        MessageQueue<String> waiting = queue("waiting");
+        waiting.configure(BOUNDED);
+        note("postponed", waiting.send(Message.of("postponed").group("g")));
+        waiting.send(Message.of("after it").group("g"));
+        waiting.receive(1, Duration.ofSeconds(30)).get(0).postpone(Duration.ofDays(10));
+        queue("latest").sendLatest("doc", "old version", Duration.ofDays(10));
+
+        bounded().put("session", "signed in");
+        kept().get("loaded", key -> "kept");
+        get(stock().mergeAsync("counted", 1L, Long::sum, PutOptions.DEFAULT, OPTIONS.idempotent("once")));
+    }
+
+    private void checkThirdLevel() throws Exception {
+        LockRequest invoices = LockRequest.exclusive(prefix + "invoices");
+        assertFalse(node.locks().runUntilDone(invoices, number("finished tick"), lock -> {}));
+        assertTrue(node.locks().runUntilDone(invoices, number("finished tick") + 1, lock -> {}));
+        String timeout = assertThrows(
+                        LockTimeoutException.class, () -> node.locks().lock(prefix + "labelled", Duration.ofMillis(1)))
+                .getMessage();
+        assertTrue(timeout.contains("the importer"), timeout);
+
+        MessageQueue<String> waiting = queue("waiting");
+        assertEquals(BOUNDED, waiting.stats().settings());
+        assertThrows(QueueFullException.class, () -> waiting.send("x".repeat(9_500)));
+        assertEquals(List.of(), waiting.receive(1, Duration.ZERO));
+        assertTrue(waiting.reschedule(fact("postponed"), Duration.ZERO));
+        assertEquals(1, take(waiting, "postponed").attempt());
+        take(waiting, "after it");
+        queue("latest").sendLatest("doc", "new version", Duration.ofMillis(1));
+        take(queue("latest"), "new version");
+        assertEquals(0, queue("latest").stats().delayed());
+
+        assertEquals(Optional.of("signed in"), bounded().get("session"));
+        assertEquals("kept", kept().get("loaded", key -> "loaded again"));
+        get(stock().mergeAsync("counted", 1L, Long::sum, PutOptions.DEFAULT, OPTIONS.idempotent("once")));
+        assertEquals(Optional.of(1L), stock().get("counted"));
+    }
+
+    private CoherentCache<String, String> bounded() {
+        return node.cache(
+                CacheConfig.builder(prefix + "bounded").maxStoredBytes(1 << 20).build());
+    }
+
+    private CoherentCache<String, String> kept() {
+        return node.cache(CacheConfig.builder(prefix + "kept").keepLoaded(true).build());
     }
 
     private CoherentCache<String, Long> stock() {

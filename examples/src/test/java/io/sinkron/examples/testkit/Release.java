@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Assumptions;
 /** The releases whose programs and data must keep working, the oldest first. */
 public enum Release {
     V0_1_0("0.1.0", "e3ce8aa0", FeatureLevel.V1),
-    V0_2_0("0.2.0", "ab9a7f23", FeatureLevel.V2);
+    V0_2_0("0.2.0", "ab9a7f23", FeatureLevel.V2),
+    V0_3_0("0.3.0", "af4458d2", FeatureLevel.V3);
 
     /** The predecessor of the present code. */
     public static final Release LATEST = values()[values().length - 1];
