@@ -49,9 +49,9 @@ final class RedisProcess implements AutoCloseable {
         this.directory = Files.createTempDirectory("sinkron-redis");
     }
 
-    /** Starts the Redis that comes with the tests, or that of {@code -Dsinkron.redis.server=path}, with settings such as {@code "appendonly", "yes"}. */
+    /** Starts the first of the {@link #binaries}, with settings such as {@code "appendonly", "yes"}. */
     static RedisProcess start(String... settings) {
-        return startBinary(CHOSEN == null ? Embedded.BINARY : CHOSEN, settings);
+        return startBinary(binaries().get(0), settings);
     }
 
     static RedisProcess startBinary(String binary, String... settings) {
@@ -81,13 +81,18 @@ final class RedisProcess implements AutoCloseable {
         }
     }
 
-    /** All servers that a test can run with: the Redis that comes with the tests, which has no functions, and those on the path. */
+    /**
+     * Returns all servers that a test can run with: that of {@code -Dsinkron.redis.server=path}, or those on the path.
+     * Only a machine that has none uses the Redis 6.2 that comes with the tests.
+     */
     static List<String> binaries() {
-        List<String> binaries = new ArrayList<>(onPath());
-        if (CHOSEN == null) {
-            binaries.add(0, Embedded.BINARY);
-        }
-        return binaries;
+        List<String> installed = onPath();
+        return installed.isEmpty() ? List.of(Embedded.BINARY) : installed;
+    }
+
+    /** Returns a Redis 6, which has no functions and so runs the queues as scripts, if it is among the binaries. */
+    static Optional<String> withoutFunctions() {
+        return binaries().stream().filter(binary -> hasVersion(binary, "6")).findFirst();
     }
 
     /** A server with functions and clusters: {@code redis-server} or {@code valkey-server} on the path, or the chosen one. */
@@ -103,14 +108,14 @@ final class RedisProcess implements AutoCloseable {
     /** Returns a server whose {@code WAITAOF} can be relied on. Skips the test if there is none. */
     static String withWaitAof() {
         return onPath().stream()
-                .filter(RedisProcess::isVersion8)
+                .filter(binary -> hasVersion(binary, "[89]|[1-9][0-9]"))
                 .findFirst()
                 .orElseGet(() -> Assumptions.abort("WAITAOF needs redis-server 8 on the path"));
     }
 
-    private static boolean isVersion8(String binary) {
+    private static boolean hasVersion(String binary, String major) {
         try (RedisProcess redis = startBinary(binary)) {
-            return redis.command("INFO", "server").matches("(?s).*redis_version:([89]|[1-9][0-9])[.].*");
+            return redis.command("INFO", "server").matches("(?s).*redis_version:(" + major + ")[.].*");
         }
     }
 

@@ -2,7 +2,7 @@ package io.sinkron.redis;
 
 /** A Redis of each kind for all tests that only need one, for as long as the JVM runs; each test takes a prefix or a queue of its own. */
 final class SharedRedis {
-    private static final RedisProcess REDIS = kept(RedisProcess.start());
+    private static final RedisProcess REDIS = kept(RedisProcess.withoutFunctions().map(RedisProcess::startBinary).orElseGet(RedisProcess::start));
     private static final String NEWEST = RedisProcess.installed()
             .map(RedisProcess::startBinary)
             .map(SharedRedis::kept)
@@ -11,11 +11,12 @@ final class SharedRedis {
 
     private SharedRedis() {}
 
+    /** Returns a Redis that runs the queues as scripts, if this machine has one. */
     static String uri() {
         return REDIS.uri();
     }
 
-    /** The one that is installed on this machine, if there is one: version 7 has functions, where the one that comes with the tests runs scripts. */
+    /** The one that is installed on this machine, if there is one: from version 7 on, it has functions. */
     static String newestUri() {
         return NEWEST;
     }

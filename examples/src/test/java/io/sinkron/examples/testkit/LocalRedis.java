@@ -8,7 +8,10 @@ import io.sinkron.examples.server.NodeConfig;
 import io.sinkron.examples.server.Security;
 import io.sinkron.examples.server.ServerNode;
 import io.sinkron.examples.server.StartException;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.util.stream.Stream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -30,7 +33,7 @@ public final class LocalRedis implements AutoCloseable {
         this.port = port;
     }
 
-    /** Starts the Redis that the tests bring along, or skips the test where it can't run. */
+    /** Starts the Redis on the path, or else the one that the tests bring along. Skips the test where it can't run. */
     public static LocalRedis start() throws IOException {
         return start("appendonly no");
     }
@@ -49,12 +52,20 @@ public final class LocalRedis implements AutoCloseable {
                     .setting("bind 127.0.0.1")
                     .setting("save \"\"");
             List.of(settings).forEach(builder::setting);
+            installed().ifPresent(binary -> builder.executableProvider(binary::toFile));
             RedisServer server = builder.build();
             server.start();
             return new LocalRedis(server, port);
         } catch (IOException | RuntimeException e) {
             return Assumptions.abort("Redis can't run on this machine: " + e);
         }
+    }
+
+    private static Optional<Path> installed() {
+        return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
+                .map(folder -> Path.of(folder, "redis-server"))
+                .filter(Files::isExecutable)
+                .findFirst();
     }
 
     public String uri() {
