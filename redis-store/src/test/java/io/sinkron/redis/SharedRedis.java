@@ -2,7 +2,8 @@ package io.sinkron.redis;
 
 /** A Redis of each kind for all tests that only need one, for as long as the JVM runs; each test takes a prefix or a queue of its own. */
 final class SharedRedis {
-    private static final RedisProcess REDIS = kept(RedisProcess.withoutFunctions().map(RedisProcess::startBinary).orElseGet(RedisProcess::start));
+    private static final RedisProcess REDIS =
+            kept(RedisProcess.withoutFunctions().map(RedisProcess::startBinary).orElseGet(RedisProcess::start));
     private static final String NEWEST = RedisProcess.installed()
             .map(RedisProcess::startBinary)
             .map(SharedRedis::kept)

@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Supplier;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
@@ -133,7 +133,8 @@ final class StoredEntries {
         Path directory = Files.createTempDirectory("archive");
         try (ConfigurableApplicationContext app = start(directory)) {
             readAll(app.getBean(Catalog.class));
-            assertEquals("hello anna", app.getBean(Catalog.class).greeting("anna").get());
+            assertEquals(
+                    "hello anna", app.getBean(Catalog.class).greeting("anna").get());
         }
         Archives.pack(directory, Path.of(arguments[0], ARCHIVE));
     }
