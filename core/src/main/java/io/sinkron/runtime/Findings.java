@@ -4,6 +4,7 @@ import io.sinkron.Finding;
 import io.sinkron.FindingCode;
 import io.sinkron.ServiceKind;
 import io.sinkron.cluster.NodeEvent;
+import io.sinkron.cluster.NodeStatus;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.spi.Adapter;
 import java.time.Duration;
@@ -42,6 +43,7 @@ public final class Findings {
 
     private final LongSupplier clock;
     private final Map<FindingId, Reported> reported = new LinkedHashMap<>();
+    private final WallClockWatch wallClock = new WallClockWatch();
     private long refusedInputs;
 
     /** What makes two findings the same one. */
@@ -151,7 +153,26 @@ public final class Findings {
     }
 
     /**
-     * Returns the node's list, the worst findings first.
+     * Returns the list of a node that runs: that of {@link #list}, with the findings about its stop and its wall clock.
+     *
+     * @param wallMillis the node's wall clock
+     */
+    public List<Finding> ofNode(NodeStatus status, boolean isStopping, long wallMillis, List<Finding> present) {
+        List<Finding> all = new ArrayList<>(0);
+        if (isStopping) {
+            all.add(FindingCode.NODE_STOPPING.finding("this node is stopping"));
+        }
+        all.addAll(present);
+        long now = clock.getAsLong();
+        if (status.isLeaseValid(now)) {
+            wallClock.observe(wallMillis, status.clusterTimeMillis() + (now - status.clockNanos()) / 1_000_000);
+        }
+        wallClock.finding().ifPresent(all::add);
+        return list(all);
+    }
+
+    /**
+     * Returns the given findings and the reported ones, the worst first.
      *
      * @param present the findings that were just read. Two with the same code and subject become one, with the services
      *     of both

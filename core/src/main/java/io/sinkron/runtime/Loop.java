@@ -73,7 +73,6 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
     final NodeLog log;
     final Meters meters = new Meters();
     final Findings findings = new Findings(SystemClock::nanos);
-    private final WallClockWatch wallClock = new WallClockWatch();
     final CertificateWatch certificates;
     volatile M node;
     volatile boolean isHandingOver;
@@ -192,20 +191,9 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
         if (stopped.isDone()) {
             return List.of(StatusFindings.STOPPED);
         }
-        List<Finding> present = new ArrayList<>(0);
-        if (isHandingOver) {
-            present.add(FindingCode.NODE_STOPPING.finding("this node is stopping"));
-        }
-        present.addAll(presentFindings());
-        NodeStatus status = status();
-        long wallMillis = System.currentTimeMillis();
-        long now = SystemClock.nanos();
-        if (status.isLeaseValid(now)) {
-            wallClock.observe(wallMillis, status.clusterTimeMillis() + (now - status.clockNanos()) / 1_000_000);
-        }
-        wallClock.finding().ifPresent(present::add);
+        List<Finding> present = new ArrayList<>(presentFindings());
         present.addAll(certificates.findings(Instant.now()));
-        return findings.list(present);
+        return findings.ofNode(status(), isHandingOver, System.currentTimeMillis(), present);
     }
 
     @Override

@@ -320,14 +320,8 @@ public final class SimulatedNodes implements AutoCloseable {
 
     /** The keys in the external main memory. */
     public List<Bytes> storedKeys() {
-        CompletableFuture<List<Bytes>> keys = new CompletableFuture<>();
-        store.connect()
-                .keys(
-                        "",
-                        Integer.MAX_VALUE,
-                        page -> keys.complete(page.keys()),
-                        (maybe, reason) -> keys.completeExceptionally(new AssertionError(reason)));
-        return await(keys);
+        return await(store.connect().keys("", Integer.MAX_VALUE).toCompletableFuture())
+                .keys();
     }
 
     @Override

@@ -16,7 +16,9 @@ import io.sinkron.node.Input;
 import io.sinkron.node.Machine;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.runtime.Callbacks;
+import io.sinkron.runtime.Findings;
 import io.sinkron.runtime.LocalNode;
+import io.sinkron.runtime.StatusFindings;
 import io.sinkron.spi.Connection;
 import io.sinkron.transport.inmemory.sim.world.SimulatedConnections.State;
 import java.time.Duration;
@@ -124,6 +126,8 @@ public abstract class SimulatedHost {
     private boolean isOff;
     private NumberedConnections connections;
     private OpenCalls calls = new OpenCalls();
+    private Findings findings;
+    private long wallOffMillis;
     private NodeClock clock;
     private WakefulClock wakefulClock;
     private long readAtNanos;
@@ -221,6 +225,28 @@ public abstract class SimulatedHost {
         return clock.local(readAtNanos);
     }
 
+    /** Returns the reading of its wall clock. */
+    public long wallMillis() {
+        return SimulatedNode.WALL_EPOCH_MILLIS + world.scheduler().nowNanos() / NANOS_PER_MILLI + wallOffMillis;
+    }
+
+    /** Sets its wall clock so far from the right time. A member draws another error at each start. */
+    public void setWallClock(long offMillis) {
+        wallOffMillis = offMillis;
+    }
+
+    /** Returns what is wrong at present, the worst first, as the runtime lists it. */
+    public List<Finding> findings() {
+        return isUp
+                ? findings.ofNode(lastMachine().status(), isStopping, wallMillis(), presentFindings())
+                : List.of(StatusFindings.STOPPED);
+    }
+
+    /** Returns the keeper of the present start's findings. */
+    final Findings reportedFindings() {
+        return findings;
+    }
+
     /** How its process behaves from now on; the clock's rate from the next start. */
     public void quality(NodeQuality newQuality) {
         quality = newQuality;
@@ -238,7 +264,7 @@ public abstract class SimulatedHost {
     /** Returns its state machine; after its end, the last one. */
     abstract Machine lastMachine();
 
-    /** Returns the findings that follow from its status. */
+    /** Returns the findings that follow from its status and from its stores. */
     abstract List<Finding> presentFindings();
 
     /** Returns the production services over a way to this host. */
@@ -281,6 +307,7 @@ public abstract class SimulatedHost {
         timerAtNanos = NO_TIMER;
         isOff = false;
         calls = new OpenCalls();
+        findings = new Findings(this::localNanos);
         connections = newConnections();
         record(Event.STARTED);
     }
@@ -820,6 +847,7 @@ public abstract class SimulatedHost {
         @Override
         public void publish(NodeEvent event) {
             world.recorder().hash().addContent(event);
+            findings.published(event);
             published(event);
             if (process != null) {
                 process.published(event);
@@ -828,9 +856,7 @@ public abstract class SimulatedHost {
 
         @Override
         public void finding(NodeEffect.OfFinding effect) {
-            if (process != null) {
-                process.finding(effect);
-            }
+            findings.perform(effect);
         }
 
         @Override

@@ -85,6 +85,7 @@ public final class SimulatedProcess {
     private final SimulatedHost node;
     private final World world;
     private final SeededRandom random;
+    private final Findings findings;
     private final VirtualPlatform platform = new VirtualPlatform();
     private final Services services = new Services();
     private final Platform.Pool callbacks;
@@ -104,6 +105,7 @@ public final class SimulatedProcess {
         this.node = node;
         this.world = world;
         this.random = random;
+        this.findings = node.reportedFindings();
         String name = "sinkron-" + node.id();
         this.callbacks = platform.pool(name + "-callback", CALLBACK_THREADS, Integer.MAX_VALUE);
         this.sinkron = node.services(services, new Callbacks(platform, name, callbacks), lockTimeToLive);
@@ -213,12 +215,7 @@ public final class SimulatedProcess {
     void published(NodeEvent event) {
         long millis = SimulatedNode.WALL_EPOCH_MILLIS
                 + TimeUnit.NANOSECONDS.toMillis(world.scheduler().nowNanos());
-        services.findings.published(event);
         services.events.publish(event, millis);
-    }
-
-    void finding(NodeEffect.OfFinding effect) {
-        services.findings.perform(effect);
     }
 
     /**
@@ -243,7 +240,6 @@ public final class SimulatedProcess {
     /** The production services' way to the node. */
     private final class Services implements LocalNode {
         private final Events events = new Events(platform);
-        private final Findings findings = new Findings(platform::nanos);
         private final Meters meters = new Meters();
         private final CompletableFuture<Void> ready = new CompletableFuture<>();
         private final CompletableFuture<Void> stopped = new CompletableFuture<>();
@@ -318,7 +314,7 @@ public final class SimulatedProcess {
 
         @Override
         public List<Finding> findings() {
-            return stopped.isDone() ? List.of(StatusFindings.STOPPED) : findings.list(node.presentFindings());
+            return stopped.isDone() ? List.of(StatusFindings.STOPPED) : node.findings();
         }
 
         @Override

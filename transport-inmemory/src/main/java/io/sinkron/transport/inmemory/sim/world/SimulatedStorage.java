@@ -265,6 +265,21 @@ final class SimulatedStorage {
         }
     }
 
+    /** Returns the log store of the present start. */
+    LogStore store() {
+        return store;
+    }
+
+    /** Runs a task that uses the disk beside the log's writes. Power may go off in the middle of it. */
+    void runBeside(Runnable task) {
+        after(writeDelay(), () -> {
+            task.run();
+            if (disk.isPowerOff()) {
+                listener.failed(new IOException("power lost in a write beside the log"), true);
+            }
+        });
+    }
+
     /** Reads entries beside the writes; the reader gets them later, as they were in between. */
     void read(RaftEffects.Fetch fetch, Consumer<List<LogEntry>> reader) {
         after(writeDelay(), () -> {
