@@ -303,7 +303,7 @@ final class Contents {
         assertTrue(waiting.reschedule(fact("postponed"), Duration.ZERO));
         assertEquals(1, take(waiting, "postponed").attempt());
         take(waiting, "after it");
-        queue("latest").sendLatest("doc", "new version", Duration.ofMillis(1));
+        queue("latest").sendLatest("doc", "new version", Duration.ZERO);
         take(queue("latest"), "new version");
         assertEquals(0, queue("latest").stats().delayed());
 
