@@ -1,6 +1,7 @@
 package io.sinkron.redis;
 
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.cluster.SlotHash;
 import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.output.BooleanOutput;
 import io.lettuce.core.output.ByteArrayOutput;
@@ -44,6 +45,7 @@ final class RedisChannel {
     /**
      * A script with its keys and arguments.
      *
+     * @param keys at least two if the script uses more than one key, named here or not: see {@link #addKeys}
      * @param awaitsAcknowledge whether the answer waits for replicas and disks, as far as the options ask for that
      */
     record Call(Script script, List<byte[]> keys, List<byte[]> arguments, boolean awaitsAcknowledge) {
@@ -211,10 +213,8 @@ final class RedisChannel {
                     new CommandArgs<>(CODEC).add("LOAD").add("REPLACE").add(library.text());
             enlist(CommandType.FUNCTION, new ByteArrayOutput<>(CODEC), load, commands);
         }
-        CommandArgs<byte[], byte[]> args = new CommandArgs<>(CODEC)
-                .add(grows ? library.growingName() : library.name())
-                .add(call.keys().size());
-        call.keys().forEach(args::add);
+        CommandArgs<byte[], byte[]> args = new CommandArgs<>(CODEC).add(grows ? library.growingName() : library.name());
+        addKeys(call, args, commands.link());
         call.arguments().forEach(args::add);
         CompletionStage<List<Object>> answer = acknowledged(
                         call, enlist(CommandType.FCALL, new NestedMultiOutput<>(CODEC), args, commands), commands)
@@ -487,8 +487,7 @@ final class RedisChannel {
         } else {
             args.add(call.script().sha());
         }
-        args.add(call.keys().size());
-        call.keys().forEach(args::add);
+        addKeys(call, args, commands.link());
         call.arguments().forEach(args::add);
         CommandType type = inFull ? CommandType.EVAL : CommandType.EVALSHA;
         CompletionStage<List<Object>> answer =
@@ -508,6 +507,21 @@ final class RedisChannel {
                             : CompletableFuture.<List<Object>>failedFuture(StoreErrors.of(error));
                 })
                 .thenCompose(stage -> stage);
+    }
+
+    /**
+     * Adds the keys of a call. While a slot moves, Redis stops a script at the first key that it lacks, and undoes
+     * nothing. That key may have moved, may not exist yet, or may have been emptied by the script itself. So a call with
+     * several keys also names one that never exists, and Redis refuses the whole call until the move is over.
+     */
+    private void addKeys(Call call, CommandArgs<byte[], byte[]> args, Link current) {
+        List<byte[]> keys = call.keys();
+        boolean isGuarded = keys.size() > 1 && current != null && current.server.slots() != RedisServers.Slots.NONE;
+        args.add(keys.size() + (isGuarded ? 1 : 0));
+        keys.forEach(args::add);
+        if (isGuarded) {
+            args.add(QueueKeys.probe(options.prefix(), SlotHash.getSlot(keys.get(0))));
+        }
     }
 
     /** The answer once what was written for it is as safe as was asked for. */

@@ -134,16 +134,28 @@ final class ClusterProcesses implements AutoCloseable {
             source.command("CLUSTER", "SETSLOT", slot, "MIGRATING", ids.get(to));
         }
 
+        /** Returns the keys that haven't moved yet, sorted. Their names must have no line breaks. */
+        List<String> keys() {
+            return Arrays.stream(source.command("CLUSTER", "GETKEYSINSLOT", slot, "500").split("\r\n"))
+                    .filter(line -> !line.startsWith("*") && !line.startsWith("$"))
+                    .sorted()
+                    .toList();
+        }
+
         /** Moves the next key; whether there was one. */
         boolean moveKey() {
-            String key = keyIn(source, slot);
-            if (key != null) {
-                String moved = source.command("MIGRATE", "127.0.0.1", target.port(), key, "0", "5000");
-                if (!moved.startsWith("+")) {
-                    throw new IllegalStateException(key + " was not moved: " + moved);
-                }
+            List<String> keys = keys();
+            if (!keys.isEmpty()) {
+                moveKey(keys.get(0));
             }
-            return key != null;
+            return !keys.isEmpty();
+        }
+
+        void moveKey(String key) {
+            String moved = source.command("MIGRATE", "127.0.0.1", target.port(), key, "0", "5000");
+            if (!moved.startsWith("+")) {
+                throw new IllegalStateException(key + " was not moved: " + moved);
+            }
         }
 
         /** Tells all nodes who has the slot. */
@@ -172,14 +184,6 @@ final class ClusterProcesses implements AutoCloseable {
                 .filter(line -> line.startsWith("cluster_current_epoch"))
                 .findFirst()
                 .orElseThrow();
-    }
-
-    /** The next key; null for none. */
-    private static String keyIn(RedisProcess node, String slot) {
-        return Arrays.stream(node.command("CLUSTER", "GETKEYSINSLOT", slot, "1").split("\r\n"))
-                .filter(line -> !line.startsWith("*") && !line.startsWith("$"))
-                .findFirst()
-                .orElse(null);
     }
 
     @Override
