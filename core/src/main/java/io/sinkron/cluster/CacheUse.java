@@ -13,7 +13,8 @@ import org.jspecify.annotations.NullMarked;
  * }</pre>
  *
  * @param name the cache's name; empty for the cache without a name
- * @param entries its entries, including those that have expired a short time ago
+ * @param entries its entries. An expired one leaves the sizes after about a minute in the replicated state, and after
+ *     an eighth of its time to live in Redis
  * @param bytes their keys and values, and about 220 bytes for each
  * @param loadedBytes the room that its loaded values take. In Redis that is somewhat more than their part of
  *     {@code bytes}

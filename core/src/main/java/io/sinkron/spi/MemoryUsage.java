@@ -14,9 +14,11 @@ import org.jspecify.annotations.NullMarked;
  * @param oldest the entries that were asked for, the oldest first
  * @param usedBytes all that the store contains, also besides caches
  * @param maxBytes the size at which the store refuses data; 0 if it has no such limit
+ * @param expired the parts of {@code caches} that have expired, for the caches that have such entries
  */
 @NullMarked
-public record MemoryUsage(List<CacheUse> caches, Dead dead, List<Entry> oldest, long usedBytes, long maxBytes)
+public record MemoryUsage(
+        List<CacheUse> caches, Dead dead, List<Entry> oldest, long usedBytes, long maxBytes, List<Expired> expired)
         implements Answer {
     /** The usage of a store that counts nothing. Nothing is evicted from such a store. */
     public static final MemoryUsage UNKNOWN = new MemoryUsage(List.of(), Dead.NONE, List.of(), 0, Long.MAX_VALUE);
@@ -29,11 +31,37 @@ public record MemoryUsage(List<CacheUse> caches, Dead dead, List<Entry> oldest, 
      * @param oldest the entries that were asked for, the oldest first
      * @param usedBytes all that the store contains
      * @param maxBytes the size at which the store refuses data; 0 if it has no such limit
+     * @param expired the parts of {@code caches} that have expired
      */
     public MemoryUsage {
         caches = List.copyOf(caches);
         oldest = List.copyOf(oldest);
+        expired = List.copyOf(expired);
     }
+
+    /**
+     * Creates the usage of a store that doesn't count expired entries apart.
+     *
+     * @param caches the caches that have entries or a descriptor
+     * @param dead the tombstones that a horizon would remove
+     * @param oldest the entries that were asked for, the oldest first
+     * @param usedBytes all that the store contains
+     * @param maxBytes the size at which the store refuses data; 0 if it has no such limit
+     */
+    public MemoryUsage(List<CacheUse> caches, Dead dead, List<Entry> oldest, long usedBytes, long maxBytes) {
+        this(caches, dead, oldest, usedBytes, maxBytes, List.of());
+    }
+
+    /**
+     * The entries of a cache that have expired, and that the store hasn't forgotten yet. They take room, so they count
+     * for eviction. The status leaves them out.
+     *
+     * @param cache the cache's name
+     * @param entries their part of {@link CacheUse#entries}
+     * @param bytes their part of {@link CacheUse#bytes}
+     * @param loadedBytes their part of {@link CacheUse#loadedBytes}
+     */
+    public record Expired(String cache, long entries, long bytes, long loadedBytes) {}
 
     /**
      * The {@linkplain MemoryValue#isDead dead} keys.
@@ -48,7 +76,8 @@ public record MemoryUsage(List<CacheUse> caches, Dead dead, List<Entry> oldest, 
     }
 
     /**
-     * An entry that may be evicted.
+     * A candidate for eviction. The cluster evicts it only if its value still has this version, and is of the kind that
+     * was asked for.
      *
      * @param key the key in main memory
      * @param version the version of its value

@@ -103,7 +103,7 @@ final class RedisMemoryStore implements MemoryStore {
         return CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
                 .thenCompose(all -> confirmed(operations, replies, channel, connection))
                 .handle((all, error) -> error == null
-                        ? checked(replies)
+                        ? checked(replies, clusterMillis)
                         : CompletableFuture.<List<MemoryAnswer>>failedFuture(failure(replies, error)))
                 .thenCompose(stage -> stage);
     }
@@ -138,16 +138,17 @@ final class RedisMemoryStore implements MemoryStore {
     }
 
     /** A memory that was never read may have lost its data. Then {@link #server} changes before any answer is used. */
-    private CompletionStage<List<MemoryAnswer>> checked(List<CompletableFuture<List<Object>>> replies) {
+    private CompletionStage<List<MemoryAnswer>> checked(
+            List<CompletableFuture<List<Object>>> replies, long clusterMillis) {
         boolean isEmpty = replies.stream().anyMatch(reply -> reply.join().size() > 2);
         return isEmpty
                 ? routes.owner()
                         .checkOwner()
                         .handle((ours, error) -> error == null
-                                ? readAll(replies)
+                                ? readAll(replies, clusterMillis)
                                 : CompletableFuture.<List<MemoryAnswer>>failedFuture(failure(replies, error)))
                         .thenCompose(stage -> stage)
-                : readAll(replies);
+                : readAll(replies, clusterMillis);
     }
 
     @Override
@@ -155,7 +156,7 @@ final class RedisMemoryStore implements MemoryStore {
         List<byte[]> arguments =
                 List.of(ascii(cursor.isEmpty() ? END : cursor), pattern(prefix, prefix.length), ascii(limit));
         return routes.memory(shared)
-                .run(new RedisChannel.Call(Script.KEYS, List.of(shared), arguments))
+                .run(new RedisChannel.Call(Script.KEYS, List.of(shared, shared), arguments))
                 .thenApply(reply -> {
                     List<Bytes> keys = new ArrayList<>();
                     for (Object name : (List<?>) reply.get(1)) {
@@ -197,14 +198,19 @@ final class RedisMemoryStore implements MemoryStore {
 
     private static MemoryUsage usage(List<Object> reply) throws MalformedMessageException {
         List<CacheUse> caches = new ArrayList<>();
+        List<MemoryUsage.Expired> expired = new ArrayList<>();
         for (Object element : (List<?>) reply.get(5)) {
             List<?> cache = (List<?>) element;
             byte[] descriptor = (byte[]) cache.get(5);
             Retention retention = descriptor.length == 0
                     ? Retention.DEFAULT
                     : Retention.of(decode(descriptor).value());
+            String name = new String((byte[]) cache.get(0), StandardCharsets.UTF_8);
+            if (number(cache, 6) > 0) {
+                expired.add(new MemoryUsage.Expired(name, number(cache, 6), number(cache, 7), number(cache, 8)));
+            }
             caches.add(new CacheUse(
-                    new String((byte[]) cache.get(0), StandardCharsets.UTF_8),
+                    name,
                     number(cache, 1),
                     number(cache, 2),
                     number(cache, 3),
@@ -218,7 +224,7 @@ final class RedisMemoryStore implements MemoryStore {
             oldest.add(new MemoryUsage.Entry(Bytes.wrap((byte[]) entry.get(0)), number(entry, 1), number(entry, 2)));
         }
         MemoryUsage.Dead dead = new MemoryUsage.Dead(number(reply, 2), number(reply, 3), number(reply, 4));
-        return new MemoryUsage(caches, dead, oldest, number(reply, 0), number(reply, 1));
+        return new MemoryUsage(caches, dead, oldest, number(reply, 0), number(reply, 1), expired);
     }
 
     private static long number(List<?> reply, int index) {
@@ -294,11 +300,12 @@ final class RedisMemoryStore implements MemoryStore {
         return life + life / DRIFT_PART;
     }
 
-    private static CompletionStage<List<MemoryAnswer>> readAll(List<CompletableFuture<List<Object>>> replies) {
+    private static CompletionStage<List<MemoryAnswer>> readAll(
+            List<CompletableFuture<List<Object>>> replies, long clusterMillis) {
         List<MemoryAnswer> answers = new ArrayList<>(replies.size());
         try {
             for (CompletableFuture<List<Object>> reply : replies) {
-                answers.add(read(reply.join()));
+                answers.add(read(reply.join(), clusterMillis));
             }
         } catch (MalformedMessageException e) {
             return CompletableFuture.failedFuture(new StoreException(e.getMessage(), true));
@@ -306,7 +313,7 @@ final class RedisMemoryStore implements MemoryStore {
         return CompletableFuture.completedFuture(List.copyOf(answers));
     }
 
-    private static MemoryAnswer read(List<Object> reply) throws MalformedMessageException {
+    private static MemoryAnswer read(List<Object> reply, long clusterMillis) throws MalformedMessageException {
         if (reply.size() < 2 || !(reply.get(0) instanceof byte[] code) || !(reply.get(1) instanceof byte[] value)) {
             throw new MalformedMessageException("Redis answered an operation with something else");
         }
@@ -316,7 +323,7 @@ final class RedisMemoryStore implements MemoryStore {
                 case 's', 'k' -> new MemoryAnswer.Stored(number(value));
                 case 'x' -> swept(code, value);
                 case 'g' -> new MemoryAnswer.Fetched(decode(value));
-                case 'a' -> new MemoryAnswer.Fetched(absent(code, number(value)));
+                case 'a' -> new MemoryAnswer.Fetched(absent(code, number(value), clusterMillis));
                 default -> throw new MalformedMessageException("Redis answered an operation with " + code[0]);
             };
         } catch (NumberFormatException e) {
@@ -324,13 +331,16 @@ final class RedisMemoryStore implements MemoryStore {
         }
     }
 
-    /** After its first letter the code may have the version and the time of the last mark that was forgotten. */
-    private static MemoryValue absent(byte[] code, long version) {
+    /**
+     * After its first letter the code may have the highest version of a mark that was forgotten. The nodes age that note
+     * by the cluster's time, which may be far from Redis's, so it gets the time of this read.
+     */
+    private static MemoryValue absent(byte[] code, long version, long clusterMillis) {
         if (code.length == 1) {
             return MemoryValue.absent(version);
         }
-        String[] marks = new String(code, 1, code.length - 1, StandardCharsets.US_ASCII).split(":", 2);
-        return MemoryValue.absent(version, Long.parseLong(marks[0]), Long.parseLong(marks[marks.length - 1]));
+        long forgotten = number(Arrays.copyOfRange(code, 1, code.length));
+        return MemoryValue.absent(version, forgotten, clusterMillis == 0 ? System.currentTimeMillis() : clusterMillis);
     }
 
     /** Reports "nothing was done" only if that is certain for each command. */

@@ -28,13 +28,13 @@ final class Script {
     static final Script MEMORY = new Script(read("memory-index.lua", "memory.lua"));
 
     /** One step of the upkeep of the cache's memory. */
-    static final Script UPKEEP = new Script(read("memory-index.lua", "memory-upkeep.lua"));
+    static final Script UPKEEP = new Script(read("memory-index.lua", "scan.lua", "memory-upkeep.lua"));
 
     /** One step through the keys of the cache's memory, to forget those of a range. */
-    static final Script SWEEP = new Script(read("memory-index.lua", "sweep.lua"));
+    static final Script SWEEP = new Script(read("memory-index.lua", "scan.lua", "sweep.lua"));
 
     /** Some keys of the cache's memory. */
-    static final Script KEYS = of("keys.lua");
+    static final Script KEYS = new Script(read("scan.lua", "keys.lua"));
 
     /** Reads the numbers of one queue, without its owner. */
     static final Script COUNT = of("count.lua");

@@ -1,2 +1,2 @@
 -- Names some keys: those that SCAN meets in one step. ARGV is the cursor, the pattern of the keys, and how many to look at.
-return redis.call('SCAN', ARGV[1], 'MATCH', ARGV[2], 'COUNT', ARGV[3])
+return { scanStep(ARGV[1], ARGV[2], ARGV[3]) }

@@ -4,8 +4,10 @@
 --   :l:<cache>      sorted set  the loaded entries, in the order in which they were stored or spared; :p:<cache> has those that were put
 --   :dead           sorted set  the tombstones that a horizon removes, by version
 --   :ends           sorted set  the entries that Redis will forget by itself, by that time; each with its tag before it
+--   :expired        hash        e, b and l as in :sizes, for the expired entries. These are the members of :ends up to the time 'through'; 'total' counts them
 -- The hash of an entry has its tag in the field 'index': l or p, then size:version:. That of a tombstone with a client's mark has m there.
-local SIZES, DEAD, ENDS = KEYS[2] .. ':sizes', KEYS[2] .. ':dead', KEYS[2] .. ':ends'
+-- The index may be out of date, because Redis forgets keys without telling it. So only a key's own hash decides what happens to the key.
+local SIZES, DEAD, ENDS, EXPIRED = KEYS[2] .. ':sizes', KEYS[2] .. ':dead', KEYS[2] .. ':ends', KEYS[2] .. ':expired'
 local PREFIX = string.sub(KEYS[2], 1, -4) .. ':'
 
 -- An entry counts as in the replicated memory. Where the room in Redis matters, its hash and its places in the index count, too.
@@ -48,11 +50,12 @@ local function sizeOf(tag)
   return tonumber(string.match(tag, '^.(%d+)'))
 end
 
-local function count(tag, cache, sign)
-  redis.call('HINCRBY', SIZES, 'e' .. cache, sign)
-  redis.call('HINCRBY', SIZES, 'b' .. cache, text(sign * sizeOf(tag)))
+-- Adds an entry to the hash SIZES or EXPIRED, or subtracts it.
+local function count(sizes, tag, cache, sign)
+  redis.call('HINCRBY', sizes, 'e' .. cache, sign)
+  redis.call('HINCRBY', sizes, 'b' .. cache, text(sign * sizeOf(tag)))
   if string.sub(tag, 1, 1) == 'l' then
-    redis.call('HINCRBY', SIZES, 'l' .. cache, text(sign * (sizeOf(tag) + REDIS_BYTES)))
+    redis.call('HINCRBY', sizes, 'l' .. cache, text(sign * (sizeOf(tag) + REDIS_BYTES)))
   end
 end
 
@@ -69,7 +72,7 @@ local function enter(key, version, value, endMillis)
   local kind = isLoaded and cache ~= '' and 'l' or 'p'
   local tag = kind .. text(#key + #value + ENTRY_BYTES) .. ':' .. version .. ':'
   redis.call('HSET', PREFIX .. key, 'index', tag)
-  count(tag, cache, 1)
+  count(SIZES, tag, cache, 1)
   if cache ~= '' then
     redis.call('ZADD', orderOf(kind, cache), redis.call('HINCRBY', KEYS[2], 'order', 1), key)
   end
@@ -78,13 +81,25 @@ local function enter(key, version, value, endMillis)
   end
 end
 
+-- Subtracts an entry from the sizes, and removes its end.
+local function uncount(key, tag, cache)
+  count(SIZES, tag, cache, -1)
+  local endMillis = redis.call('ZSCORE', ENDS, tag .. key)
+  if endMillis then
+    redis.call('ZREM', ENDS, tag .. key)
+    if tonumber(endMillis) <= tonumber(redis.call('HGET', EXPIRED, 'through') or '-1') then
+      count(EXPIRED, tag, cache, -1)
+      redis.call('HINCRBY', EXPIRED, 'total', -1)
+    end
+  end
+end
+
 -- Takes a key out of the index. The tag is that of its hash, false for none. Returns whether it was an entry.
 local function leave(key, tag)
   if tag and tag ~= 'm' then
     local cache = cacheOf(key)
-    count(tag, cache, -1)
+    uncount(key, tag, cache)
     redis.call('ZREM', orderOf(string.sub(tag, 1, 1), cache), key)
-    redis.call('ZREM', ENDS, tag .. key)
     return true
   elseif redis.call('ZREM', DEAD, key) == 1 then
     redis.call('HINCRBY', SIZES, 'dead', -(#key + REDIS_BYTES))

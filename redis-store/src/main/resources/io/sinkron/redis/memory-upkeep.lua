@@ -1,9 +1,9 @@
 -- One step of the upkeep of main memory: see MemoryUpkeep and memory-index.lua. KEYS[1] is not used. ARGV is the epoch, for how many milliseconds a dead key is
 -- remembered, the horizon, the pattern of main memory's keys, the cache whose oldest entries are wanted, '1' for loaded ones only, how many, and the spared keys.
--- The reply has used and most bytes of Redis; bytes, lowest and highest version of the tombstones; six values for each cache; three for each oldest entry.
+-- The reply has used and most bytes of Redis; bytes, lowest and highest version of the tombstones; nine values for each cache; three for each oldest entry.
 local MOST_AT_ONCE = 500
 
-local all = redis.call('HMGET', KEYS[2], 'fence', 'floor', 'order', 'scan', 'horizon', 'horizonEpoch', 'markVersion')
+local all = redis.call('HMGET', KEYS[2], 'fence', 'floor', 'order', 'scan', 'horizon', 'horizonEpoch', 'markVersion', 'scanServer')
 if not all[1] then
   -- Nothing was ever read here, or Redis has lost everything. The first read must find that out.
   return { '0', '0', '0', '0', '0', {}, {} }
@@ -14,40 +14,86 @@ redis.call('HDEL', KEYS[2], '')
 local time = redis.call('TIME')
 local nowMillis = time[1] * 1000 + math.floor(time[2] / 1000)
 
--- Enters the values from before the index, some in each step.
-local function scan(cursor)
-  local page = redis.call('SCAN', cursor, 'MATCH', ARGV[4], 'COUNT', MOST_AT_ONCE / 2)
-  for _, name in ipairs(page[2]) do
-    if redis.call('HEXISTS', name, 'index') == 0 then
-      local stored = redis.call('HMGET', name, 'version', 'value')
-      if stored[2] then
-        -- PTTL would be exact, but the access lists of earlier releases don't allow it.
-        local _, _, expiry = headOf(stored[2])
-        enter(string.sub(name, #PREFIX + 1), stored[1], stored[2], expiry > 0 and expiry + tonumber(ARGV[2]))
-      end
+-- Enters a stored value that the index lacks. A value without an end must have none in Redis either.
+local function enterStored(key)
+  local stored = redis.call('HMGET', PREFIX .. key, 'version', 'value')
+  if stored[2] then
+    -- PTTL would be exact, but the access lists of earlier releases don't allow it.
+    local isDeleted, _, expiry = headOf(stored[2])
+    enter(key, stored[1], stored[2], expiry > 0 and expiry + tonumber(ARGV[2]))
+    if not isDeleted and expiry == 0 then
+      redis.call('PERSIST', PREFIX .. key)
     end
-  end
-  if page[1] == '0' then
-    redis.call('HDEL', KEYS[2], 'scan')
-  else
-    redis.call('HSET', KEYS[2], 'scan', page[1])
   end
 end
 
+-- Indexes a key anew, because the index has missed its last write. Release 0.3.0 could leave such keys while their slot moved.
+local function reenter(key, tag)
+  redis.call('HDEL', PREFIX .. key, 'index')
+  leave(key, tag)
+  enterStored(key)
+end
+
+-- Enters the values from before the index, some in each step. The cursor has two fields, because release 0.3.0 reads the first.
+local function scan()
+  local cursor, names = scanStep((all[4] or '0') .. ' ' .. (all[8] or ''), ARGV[4], MOST_AT_ONCE / 2)
+  for _, name in ipairs(names) do
+    if redis.call('HEXISTS', name, 'index') == 0 then
+      enterStored(string.sub(name, #PREFIX + 1))
+    end
+  end
+  if cursor == '0' then
+    redis.call('HDEL', KEYS[2], 'scan', 'scanServer')
+  else
+    local place, server = string.match(cursor, '^(%d+) (.*)$')
+    redis.call('HSET', KEYS[2], 'scan', place, 'scanServer', server)
+  end
+end
+
+-- Returns the tag and the key of a member of ENDS.
+local function partsOf(ended)
+  return string.match(ended, '^(.%d+:%d+:)(.*)$')
+end
+
 -- Takes the entries out of the index that Redis has forgotten, or is about to forget. A key may have been written anew since.
+-- Returns whether none is left.
 local function forgetEnded()
-  for _, ended in ipairs(redis.call('ZRANGEBYSCORE', ENDS, '-inf', text(nowMillis), 'LIMIT', 0, MOST_AT_ONCE)) do
-    local tag, key = string.match(ended, '^(.%d+:%d+:)(.*)$')
+  local due = redis.call('ZRANGEBYSCORE', ENDS, '-inf', text(nowMillis), 'LIMIT', 0, MOST_AT_ONCE)
+  for _, ended in ipairs(due) do
+    local tag, key = partsOf(ended)
     local present = redis.call('HGET', PREFIX .. key, 'index')
     if present == tag then
       redis.call('HDEL', PREFIX .. key, 'index')
       leave(key, tag)
     elseif present and string.sub(present, 1, 1) == string.sub(tag, 1, 1) then
-      count(tag, cacheOf(key), -1)
-      redis.call('ZREM', ENDS, ended)
+      uncount(key, tag, (cacheOf(key)))
     else
       leave(key, tag)
     end
+  end
+  return #due < MOST_AT_ONCE
+end
+
+-- Counts the entries that have expired since the last step. Redis keeps them for as long as a dead key.
+local function countExpired()
+  local known = redis.call('HMGET', EXPIRED, 'through', 'total')
+  local from = known[1] and '(' .. known[1] or '-inf'
+  -- The count begins anew if it is wrong: release 0.3.0 doesn't keep it, and an entry may be expired when it is entered.
+  if known[1] and (known[2] == '0' or tonumber(known[2]) ~= redis.call('ZCOUNT', ENDS, '-inf', known[1])) then
+    redis.call('DEL', EXPIRED)
+    from = '-inf'
+  end
+  -- A step takes all entries of its last millisecond.
+  local through = text(nowMillis + tonumber(ARGV[2]))
+  through = redis.call('ZRANGEBYSCORE', ENDS, from, through, 'WITHSCORES', 'LIMIT', MOST_AT_ONCE, 1)[2] or through
+  local expired = redis.call('ZRANGEBYSCORE', ENDS, from, through)
+  for _, ended in ipairs(expired) do
+    local tag, key = partsOf(ended)
+    count(EXPIRED, tag, cacheOf(key), 1)
+  end
+  if #expired > 0 then
+    redis.call('HSET', EXPIRED, 'through', through)
+    redis.call('HINCRBY', EXPIRED, 'total', #expired)
   end
 end
 
@@ -56,11 +102,17 @@ local function forgetDead()
   local floor = math.max(horizon, tonumber(all[2] or '0'))
   redis.call('HSET', KEYS[2], 'fence', ARGV[1], 'floor', text(floor), 'horizon', text(horizon), 'horizonEpoch', ARGV[1])
   local markVersion = 0
-  for _, key in ipairs(redis.call('ZRANGEBYSCORE', DEAD, '-inf', text(horizon), 'LIMIT', 0, MOST_AT_ONCE)) do
+  local dead = redis.call('ZRANGEBYSCORE', DEAD, '-inf', text(horizon), 'WITHSCORES', 'LIMIT', 0, MOST_AT_ONCE)
+  for i = 1, #dead, 2 do
+    local key = dead[i]
     local stored = redis.call('HMGET', PREFIX .. key, 'version', 'index')
-    markVersion = stored[2] == 'm' and math.max(markVersion, tonumber(stored[1])) or markVersion
-    redis.call('UNLINK', PREFIX .. key)
     leave(key, false)
+    if tonumber(stored[1] or '0') == tonumber(dead[i + 1]) then
+      markVersion = stored[2] == 'm' and math.max(markVersion, tonumber(stored[1])) or markVersion
+      redis.call('UNLINK', PREFIX .. key)
+    else
+      reenter(key, stored[2])
+    end
   end
   if markVersion > 0 then
     redis.call('HSET', KEYS[2], 'markVersion', text(math.max(markVersion, tonumber(all[7] or '0'))), 'markMillis', text(nowMillis))
@@ -85,27 +137,36 @@ local function caches()
       descriptor = descriptor and not headOf(descriptor) and descriptor
       if sizes[1] == '0' and not descriptor then
         redis.call('HDEL', SIZES, field, 'b' .. cache, 'l' .. cache, 'v' .. cache)
+        redis.call('HDEL', EXPIRED, field, 'b' .. cache, 'l' .. cache)
       else
-        found[#found + 1] = { cache, sizes[1], sizes[2] or '0', sizes[3] or '0', sizes[4] or '0', descriptor or '' }
+        local expired = redis.call('HMGET', EXPIRED, field, 'b' .. cache, 'l' .. cache)
+        found[#found + 1] = {
+          cache, sizes[1], sizes[2] or '0', sizes[3] or '0', sizes[4] or '0', descriptor or '', expired[1] or '0', expired[2] or '0', expired[3] or '0'
+        }
       end
     end
   end
   return found
 end
 
+-- Names the oldest entries of a cache. A key that isn't what its order says is left out, and the index is corrected.
 local function oldest(cache, onlyLoaded, limit)
   local loaded = redis.call('ZRANGE', orderOf('l', cache), 0, limit - 1, 'WITHSCORES')
   local put = onlyLoaded and {} or redis.call('ZRANGE', orderOf('p', cache), 0, limit - 1, 'WITHSCORES')
   local found, l, p = {}, 1, 1
   while #found < limit and (loaded[l] or put[p]) do
-    local key
+    local key, kind
     if loaded[l] and (not put[p] or tonumber(loaded[l + 1]) < tonumber(put[p + 1])) then
-      key, l = loaded[l], l + 2
+      key, kind, l = loaded[l], 'l', l + 2
     else
-      key, p = put[p], p + 2
+      key, kind, p = put[p], 'p', p + 2
     end
     local stored = redis.call('HMGET', PREFIX .. key, 'version', 'index')
-    if stored[2] and stored[2] ~= 'm' then
+    if not stored[2] or string.sub(stored[2], 1, 1) ~= kind then
+      redis.call('ZREM', orderOf(kind, cache), key)
+    elseif string.match(stored[2], ':(%d+):') ~= stored[1] then
+      reenter(key, stored[2])
+    else
       found[#found + 1] = { key, stored[1], text(sizeOf(stored[2]) + (onlyLoaded and REDIS_BYTES or 0)) }
     end
   end
@@ -116,15 +177,19 @@ if not all[3] then
   redis.call('HSET', KEYS[2], 'order', 0)
 end
 if all[4] or not all[3] then
-  scan(all[4] or '0')
+  scan()
 end
-forgetEnded()
+local isCurrent = forgetEnded()
+countExpired()
 if ARGV[3] ~= '0' and tonumber(ARGV[1]) >= tonumber(all[1]) then
   forgetDead()
 end
 for i = 8, #ARGV do
   spare(ARGV[i])
 end
+
+-- While the sizes include forgotten keys, no entry is named: it would be evicted to make room that is there.
+local candidates = isCurrent and ARGV[7] ~= '0' and oldest(ARGV[5], ARGV[6] == '1', tonumber(ARGV[7])) or {}
 
 local info = redis.pcall('INFO', 'memory')
 local function figure(name)
@@ -139,5 +204,5 @@ return {
   text(tonumber(redis.call('ZRANGE', DEAD, 0, 0, 'WITHSCORES')[2] or '0')),
   text(tonumber(redis.call('ZRANGE', DEAD, -1, -1, 'WITHSCORES')[2] or '0')),
   caches(),
-  ARGV[7] == '0' and {} or oldest(ARGV[5], ARGV[6] == '1', tonumber(ARGV[7]))
+  candidates
 }

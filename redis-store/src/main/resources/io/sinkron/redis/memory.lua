@@ -35,8 +35,8 @@ if #ARGV == 2 then
   if value then
     return { 'g', value }
   end
-  -- For a minute after a horizon has removed a client's mark, absent keys say so: see MemoryValue.absent.
-  local marks = all[9] and nowMillis - tonumber(all[9]) < 60000 and all[8] .. ':' .. all[9] or ''
+  -- After a horizon has removed a client's mark, absent keys say so for as long as Redis would have kept it: see MemoryValue.absent.
+  local marks = all[9] and nowMillis - tonumber(all[9]) < keepMillis and all[8] or ''
   return { 'a' .. marks, floor, not all[1] and 'empty' or nil }
 end
 
@@ -61,6 +61,18 @@ if version ~= '0' and ARGV[5] ~= 'stored' or string.find(ARGV[7], 'u') then
   redis.call('HDEL', KEYS[2], '')
 end
 redis.call('HSET', KEYS[1], 'version', ARGV[3], 'value', ARGV[6])
+if ARGV[5] ~= 'deleted' and ARGV[4] == '0' then
+  redis.call('PERSIST', KEYS[1])
+else
+  redis.call('PEXPIRE', KEYS[1], text(tonumber(ARGV[4]) + keepMillis))
+  if isOver then
+    redis.call('HSET', KEYS[2], 'floor', floor, 'newest', ARGV[3], 'since', text(nowMillis))
+  elseif higher(ARGV[3], newest) ~= newest then
+    redis.call('HSET', KEYS[2], 'newest', ARGV[3])
+  end
+end
+
+-- The index comes last. Redis undoes nothing if a command fails, and the key must then be whole.
 if all[5] then
   local key = string.sub(KEYS[1], #PREFIX + 1)
   if leave(key, stored[2]) and string.find(ARGV[7], 'e') then
@@ -77,16 +89,5 @@ if all[5] then
     redis.call('ZADD', DEAD, ARGV[3], key)
     redis.call('HINCRBY', SIZES, 'dead', #key + REDIS_BYTES)
   end
-end
-if ARGV[5] ~= 'deleted' and ARGV[4] == '0' then
-  redis.call('PERSIST', KEYS[1])
-  return { 's', ARGV[3] }
-end
-
-redis.call('PEXPIRE', KEYS[1], string.format('%.0f', tonumber(ARGV[4]) + keepMillis))
-if isOver then
-  redis.call('HSET', KEYS[2], 'floor', floor, 'newest', ARGV[3], 'since', string.format('%.0f', nowMillis))
-elseif higher(ARGV[3], newest) ~= newest then
-  redis.call('HSET', KEYS[2], 'newest', ARGV[3])
 end
 return { 's', ARGV[3] }

@@ -26,11 +26,11 @@ if ARGV[5] == ARGV[4] .. '\0' then
 end
 
 local common = tonumber(ARGV[3])
-local page = redis.call('SCAN', ARGV[1], 'MATCH', ARGV[2], 'COUNT', ARGV[6])
+local cursor, names = scanStep(ARGV[1], ARGV[2], ARGV[6])
 local removed = 0
-for _, key in ipairs(page[2]) do
+for _, key in ipairs(names) do
   if not isBefore(key, ARGV[4], common) and isBefore(key, ARGV[5], common) then
     removed = removed + unlink(key)
   end
 end
-return { 'x' .. string.format('%.0f', removed), page[1] }
+return { 'x' .. string.format('%.0f', removed), cursor }

@@ -136,7 +136,8 @@ final class ClusterProcesses implements AutoCloseable {
 
         /** Returns the keys that haven't moved yet, sorted. Their names must have no line breaks. */
         List<String> keys() {
-            return Arrays.stream(source.command("CLUSTER", "GETKEYSINSLOT", slot, "500").split("\r\n"))
+            return Arrays.stream(source.command("CLUSTER", "GETKEYSINSLOT", slot, "500")
+                            .split("\r\n"))
                     .filter(line -> !line.startsWith("*") && !line.startsWith("$"))
                     .sorted()
                     .toList();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
+import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
 import io.sinkron.spi.MemoryStore;
 import io.sinkron.spi.MemoryUpkeep;
@@ -44,6 +45,28 @@ class MemoryClockTest {
             assertEquals(
                     1,
                     usage.caches().stream().mapToLong(cache -> cache.entries()).sum());
+        }
+    }
+
+    /** The nodes drop the note when it is old by the cluster's time. A client would then make its write again. */
+    @ParameterizedTest
+    @ValueSource(ints = {-400, 400})
+    void theNoteOfAForgottenMarkHasTheClustersTime(int days) throws Exception {
+        String prefix = "clock-" + UUID.randomUUID();
+        long clusterMillis = System.currentTimeMillis() + Duration.ofDays(days).toMillis();
+        Bytes key = Bytes.utf8("k");
+        List<MemoryOp> read = List.of(new MemoryOp.GetFenced(key, 1));
+        MemoryValue.RecentWrite mark = new MemoryValue.RecentWrite("@client", 1, 6, false, clusterMillis);
+        MemoryValue evicted = new MemoryValue(7, true, MemoryValue.EVICTED, 0, List.of(mark));
+        try (RedisStores stores = RedisStores.connect(SharedRedis.uri(), RedisOptions.DEFAULT.withPrefix(prefix))) {
+            MemoryStore memory = stores.memoryStore();
+            await(memory.execute(read, clusterMillis));
+            await(memory.upkeep(SURVEY));
+            await(memory.execute(List.of(new MemoryOp.PutIfNewer(key, 1, evicted)), clusterMillis));
+            await(memory.upkeep(new MemoryUpkeep(1, 7, List.of(), "", false, 0)));
+            assertEquals(
+                    List.of(new MemoryAnswer.Fetched(MemoryValue.absent(7, 7, clusterMillis))),
+                    await(memory.execute(read, clusterMillis)));
         }
     }
 

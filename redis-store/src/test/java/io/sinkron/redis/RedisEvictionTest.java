@@ -4,10 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
+import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.Durability;
+import io.sinkron.cache.PutOptions;
 import io.sinkron.cluster.CacheUse;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.machine.cache.CacheDescriptor;
@@ -20,12 +23,17 @@ import io.sinkron.spi.MemoryUpkeep;
 import io.sinkron.spi.MemoryUsage;
 import io.sinkron.spi.MemoryValue;
 import io.sinkron.spi.MemoryValue.RecentWrite;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -75,11 +83,15 @@ class RedisEvictionTest {
     }
 
     private Sinkron node() throws Exception {
+        return node(memory);
+    }
+
+    private Sinkron node(MemoryStore main) throws Exception {
         Sinkron node = Sinkron.builder()
                 .node("n1")
                 .volatileLog()
                 .queueStore(stores.queueStore())
-                .memoryStore(memory)
+                .memoryStore(main)
                 .start();
         node.awaitReady(Duration.ofSeconds(30));
         return node;
@@ -131,6 +143,96 @@ class RedisEvictionTest {
             }
             await(() -> pages(node).loadedBytes() < maxBytes / 5);
         }
+    }
+
+    @Test
+    void whateverAStoreNamesOnlyLoadedValuesOfACacheWithoutABoundAreEvicted() throws Exception {
+        redis.command("CONFIG", "SET", "maxmemory", Long.toString(8 << 20));
+        try (Sinkron node = node(namingAllEntries())) {
+            CoherentCache<String, String> kept = node.cache(CacheConfig.builder("kept")
+                    .keepLoaded(true)
+                    .loader(key -> "v")
+                    .build());
+            CoherentCache<String, String> pages =
+                    node.cache(CacheConfig.builder("pages").loader(key -> PAGE).build());
+            kept.get("loaded");
+            pages.put("put", "data");
+            for (int i = 0; i < 250; i++) {
+                pages.get("page-" + i);
+            }
+            await(() -> pages(node).evictions() > 0);
+            assertEquals(Optional.of("data"), pages.get("put"));
+            assertEquals(
+                    List.of(1L),
+                    upkeep(SURVEY).caches().stream()
+                            .filter(use -> use.name().equals("kept"))
+                            .map(CacheUse::entries)
+                            .toList());
+        }
+    }
+
+    /** Returns the memory with a wrong index: it names entries that were put, and those of the cache "kept" first. */
+    private MemoryStore namingAllEntries() {
+        InvocationHandler handler = (proxy, method, arguments) -> {
+            if (!method.getName().equals("upkeep")) {
+                return method.invoke(memory, arguments);
+            }
+            MemoryUpkeep step = (MemoryUpkeep) arguments[0];
+            return memory.upkeep(new MemoryUpkeep(step.epoch(), 0, List.of(), "kept", false, step.limit()))
+                    .thenCombine(
+                            memory.upkeep(new MemoryUpkeep(
+                                    step.epoch(), step.horizon(), step.spared(), step.cache(), false, step.limit())),
+                            (other, usage) -> new MemoryUsage(
+                                    usage.caches(),
+                                    usage.dead(),
+                                    Stream.concat(other.oldest().stream(), usage.oldest().stream())
+                                            .limit(step.limit())
+                                            .toList(),
+                                    usage.usedBytes(),
+                                    usage.maxBytes()));
+        };
+        return (MemoryStore)
+                Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {MemoryStore.class}, handler);
+    }
+
+    @Test
+    void theStatusLeavesOutExpiredEntriesWhichStillCountForEviction() throws Exception {
+        try (Sinkron node = node()) {
+            CoherentCache<String, String> pages = node.cache(CacheConfig.builder("pages")
+                    .durability(Durability.WRITE_THROUGH)
+                    .build());
+            PutOptions brief = PutOptions.DEFAULT.timeToLive(Duration.ofMillis(100));
+            IntStream.range(0, 700)
+                    .mapToObj(i -> pages.putAsync("brief-" + i, "v", brief, CallOptions.DEFAULT))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+            pages.put("lasting", "v");
+            await(() -> pages(node).entries() == 1 && pages(node).bytes() < 300);
+            assertEquals(701, upkeep(SURVEY).caches().get(0).entries());
+
+            pages.put("brief-0", "again");
+            await(() -> pages(node).entries() == 2);
+            // Release 0.3.0 overwrites an expired entry without counting it.
+            redis.command("HINCRBY", "sinkron:memory:expired", "total", "1");
+            redis.command("HINCRBY", "sinkron:memory:expired", "epages", "1");
+            await(() -> upkeep(SURVEY).expired().get(0).entries() == 699);
+        }
+    }
+
+    @Test
+    void noEntryIsNamedWhileTheSizesIncludeForgottenKeys() {
+        execute(new MemoryOp.GetFenced(Bytes.utf8("k"), 1));
+        upkeep(SURVEY);
+        for (int i = 0; i <= 600; i++) {
+            execute(new MemoryOp.PutIfNewer(
+                    key("a", i), 1, new MemoryValue(1, false, Bytes.utf8("\0v"), i == 0 ? 0 : 1, List.of())));
+        }
+        RedisStatesTest.endAll(redis);
+        MemoryUpkeep oldest = new MemoryUpkeep(1, 0, List.of(), "a", false, 1);
+        assertEquals(List.of(), upkeep(oldest).oldest());
+        MemoryUsage current = upkeep(oldest);
+        assertEquals(1, current.caches().get(0).entries());
+        assertEquals(key("a", 0), current.oldest().get(0).key());
     }
 
     @Test

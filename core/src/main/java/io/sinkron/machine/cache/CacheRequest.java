@@ -55,8 +55,10 @@ public sealed interface CacheRequest {
     /**
      * Removes an entry to make room, if it still has this version; also one that has expired. Answered with
      * {@link CacheAnswer.Deleted} when main memory has the key's newest value.
+     *
+     * @param onlyLoaded whether a value that was put stays
      */
-    record Evict(Bytes key, long version) implements Write {
+    record Evict(Bytes key, long version, boolean onlyLoaded) implements Write {
         @Override
         public Durability durability() {
             return Durability.WRITE_THROUGH;

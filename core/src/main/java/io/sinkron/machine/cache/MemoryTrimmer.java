@@ -5,6 +5,7 @@ import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.CacheUse;
 import io.sinkron.cluster.Member;
+import io.sinkron.common.CacheKeys;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cache.CacheMessage.Settle;
 import io.sinkron.machine.cache.CacheMessage.Settled;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -84,6 +86,10 @@ public final class MemoryTrimmer {
 
     private long round;
     private List<MemoryUsage.Entry> candidates = List.of();
+
+    /** Whether the candidates must be loaded values. */
+    private boolean onlyLoaded;
+
     private final Set<NodeId> unanswered = new HashSet<>();
     private final Set<Bytes> used = new HashSet<>();
     private final List<Bytes> spared = new ArrayList<>();
@@ -219,7 +225,7 @@ public final class MemoryTrimmer {
             return;
         }
         MemoryRoom room = new MemoryRoom(usage, budgetBytes);
-        caches = usage.caches().stream()
+        caches = withoutExpired(usage)
                 .sorted(Comparator.comparingLong(CacheUse::bytes).reversed().thenComparing(CacheUse::name))
                 .limit(MAX_LISTED)
                 .toList();
@@ -238,6 +244,24 @@ public final class MemoryTrimmer {
         cache.end();
     }
 
+    private static Stream<CacheUse> withoutExpired(MemoryUsage usage) {
+        Map<String, MemoryUsage.Expired> expired = new HashMap<>();
+        usage.expired().forEach(part -> expired.put(part.cache(), part));
+        return usage.caches().stream().map(use -> {
+            MemoryUsage.Expired part = expired.get(use.name());
+            return part == null
+                    ? use
+                    : new CacheUse(
+                            use.name(),
+                            Math.max(0, use.entries() - part.entries()),
+                            Math.max(0, use.bytes() - part.bytes()),
+                            Math.max(0, use.loadedBytes() - part.loadedBytes()),
+                            use.maxStoredBytes(),
+                            use.keepsLoaded(),
+                            use.evictions());
+        });
+    }
+
     private void plan(MemoryUsage usage, MemoryRoom room, long now) {
         MemoryUsage.Dead dead = usage.dead();
         boolean wasHorizonDue = isHorizonDue;
@@ -254,8 +278,8 @@ public final class MemoryTrimmer {
         boolean wasWanted = wanted.isPresent();
         Optional<Excess> surveyed =
                 wanted.flatMap(old -> room.excess(old.cache().name(), old.onlyLoaded()));
-        candidates =
-                surveyed.map(excess -> covering(usage.oldest(), excess.bytes())).orElse(List.of());
+        candidates = surveyed.map(excess -> covering(usage.oldest(), excess)).orElse(List.of());
+        onlyLoaded = surveyed.map(Excess::onlyLoaded).orElse(true);
         wanted = candidates.isEmpty() ? room.largestExcess() : surveyed;
         // A store that names no entry for an excess is not asked again at once.
         boolean mayAskAtOnce = !wasWanted || surveyed.isEmpty();
@@ -270,9 +294,14 @@ public final class MemoryTrimmer {
         }
     }
 
-    private static List<MemoryUsage.Entry> covering(List<MemoryUsage.Entry> oldest, long bytes) {
+    /** Returns as many of the named entries as the excess needs. Entries of other caches are no candidates. */
+    private static List<MemoryUsage.Entry> covering(List<MemoryUsage.Entry> named, Excess excess) {
+        List<MemoryUsage.Entry> oldest = named.stream()
+                .filter(entry ->
+                        CacheKeys.region(entry.key()).equals(excess.cache().name()))
+                .toList();
         int count = 0;
-        for (long sum = 0; count < oldest.size() && sum < Math.min(bytes, MAX_ROUND_BYTES); count++) {
+        for (long sum = 0; count < oldest.size() && sum < Math.min(excess.bytes(), MAX_ROUND_BYTES); count++) {
             sum += oldest.get(count).bytes();
         }
         return oldest.subList(0, count);
@@ -326,7 +355,11 @@ public final class MemoryTrimmer {
                 spared.add(entry.key());
             } else {
                 evicting.put(++lastCall, entry.key());
-                cache.call(lastCall, new CacheRequest.Evict(entry.key(), entry.version()), now + EVICT_NANOS, now);
+                cache.call(
+                        lastCall,
+                        new CacheRequest.Evict(entry.key(), entry.version(), onlyLoaded),
+                        now + EVICT_NANOS,
+                        now);
             }
         }
         hasTombstones |= !evicting.isEmpty();
@@ -336,7 +369,10 @@ public final class MemoryTrimmer {
     /** Takes the end of a call, and lets its line go. Returns false if the call isn't one of this machine. */
     public boolean completed(long call, Answer answer, long now) {
         Bytes key = call > FIRST_CALL ? evicting.remove(call) : null;
-        if (key != null && answer instanceof CacheAnswer.Deleted) {
+        if (key != null && answer instanceof CacheAnswer.Deleted deleted) {
+            if (!deleted.deleted()) {
+                spared.add(key); // otherwise a wrong candidate would be named in every round
+            }
             cache.releaseIfAbsent(key, now);
         } else if (key != null) {
             hasFailed = true;

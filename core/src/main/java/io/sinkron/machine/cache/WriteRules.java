@@ -62,12 +62,18 @@ final class WriteRules {
                 : ifVersion == CacheRequest.ANY_VERSION || ifVersion == version;
     }
 
-    /** Performs an eviction. The tombstone keeps the idempotency keys that are younger than this cluster time. */
+    /**
+     * Performs an eviction. The value itself decides whether it may go, because the index that has named it may be out of
+     * date. The tombstone keeps the idempotency keys that are younger than this cluster time.
+     */
     static Outcome evict(CacheRequest.Evict evict, MemoryValue current, long next, long afterMillis) {
-        boolean isSame = current.version() == evict.version() && !current.deleted();
+        boolean mayGo = current.version() == evict.version()
+                && !current.deleted()
+                && !CacheKeys.isGenerationKey(evict.key())
+                && (!evict.onlyLoaded() || CacheKeys.isLoaded(evict.key(), current.value()));
         return new Outcome(
-                new CacheAnswer.Deleted(evict.key(), isSame),
-                isSame
+                new CacheAnswer.Deleted(evict.key(), mayGo),
+                mayGo
                         ? new MemoryValue(
                                 next, true, MemoryValue.EVICTED, 0, RecentWrites.after(current.recent(), afterMillis))
                         : null);
