@@ -94,24 +94,11 @@ public final class SimulatedNodes implements AutoCloseable {
         SimulatedNetwork network =
                 new SimulatedNetwork(scheduler, random.split("network"), recorder, new MessageWire(), false);
         world = new World(scheduler, network, store, recorder, List.of(observers));
-        SortedMap<NodeId, String> founders = new TreeMap<>();
-        IntStream.rangeClosed(1, count).forEach(i -> founders.put(NodeId.of("n" + i), ""));
-        for (NodeId id : founders.keySet()) {
-            NodeOptions options = new NodeOptions(
-                    id,
-                    founders,
-                    new TreeSet<>(founders.keySet()),
-                    1,
-                    Map.of(),
-                    false,
-                    memory == Memory.EXTERNAL,
-                    7,
-                    NodeLimits.DEFAULT.withStateBudgetBytes(BUDGET_BYTES),
-                    RaftOptions.DEFAULT,
-                    LeaseOptions.DEFAULT,
-                    LockLimits.DEFAULT,
-                    QueueBrokerOptions.DEFAULT,
-                    CacheOptions.DEFAULT);
+        List<NodeId> ids = IntStream.rangeClosed(1, count)
+                .mapToObj(i -> NodeId.of("n" + i))
+                .toList();
+        for (NodeId id : ids) {
+            NodeOptions options = options(id, ids, memory == Memory.EXTERNAL);
             SimulatedNode node = new SimulatedNode(
                     change.apply(options), FileLogOptions.ofSegmentBytes(1 << 20), world, random.split(id.value()));
             node.staysMember();
@@ -119,6 +106,27 @@ public final class SimulatedNodes implements AutoCloseable {
             nodes.add(node);
             node.start();
         }
+    }
+
+    /** Returns the default options of a founder, with a small budget. */
+    static NodeOptions options(NodeId id, List<NodeId> members, boolean isMemoryExternal) {
+        SortedMap<NodeId, String> founders = new TreeMap<>();
+        members.forEach(member -> founders.put(member, ""));
+        return new NodeOptions(
+                id,
+                founders,
+                new TreeSet<>(members),
+                1,
+                Map.of(),
+                false,
+                isMemoryExternal,
+                7,
+                NodeLimits.DEFAULT.withStateBudgetBytes(BUDGET_BYTES),
+                RaftOptions.DEFAULT,
+                LeaseOptions.DEFAULT,
+                LockLimits.DEFAULT,
+                QueueBrokerOptions.DEFAULT,
+                CacheOptions.DEFAULT);
     }
 
     /** Returns options with the queues in the external store. */
