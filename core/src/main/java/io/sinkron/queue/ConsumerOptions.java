@@ -261,7 +261,9 @@ public record ConsumerOptions(
      * }</pre>
      *
      * <p>Each delivery counts, also a retry. If consumers name different rates, each message counts with the interval
-     * of its own consumer's rate.
+     * of its own consumer's rate. When the last consumer of a lower rate has closed, the higher rate applies after about
+     * a second and one of its own intervals. Messages begin in the queue's order, as long as an interval is longer than
+     * the round trips of the consumers.
      *
      * @param messages 1 or more
      * @param period 1 ms to 30 days
@@ -281,8 +283,8 @@ public record ConsumerOptions(
     }
 
     /**
-     * Lets a factory make the threads of the handlers, such as one of virtual threads. The consumer starts them as
-     * messages come, and ends those that are idle.
+     * Lets a factory make the threads of the handlers, such as one of virtual threads. They are started as messages
+     * come, and end when they are idle. The consumers of a node that name the same factory share its threads.
      *
      * @param factory if it fails, a daemon thread of the node runs the handlers
      * @return the changed copy

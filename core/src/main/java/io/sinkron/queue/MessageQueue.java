@@ -205,14 +205,15 @@ public interface MessageQueue<T> {
     QueueConsumer subscribe(MessageHandler<T> handler);
 
     /**
-     * Starts a consumer: receives messages and hands them to the handler, on threads of its own. A message is acknowledged when the handler returns, and delivered again after a growing
+     * Starts a consumer: receives messages and hands them to the handler. The consumers of a node share their threads, and each takes one only while a handler runs. A message is acknowledged when the handler returns, and delivered again after a growing
      * delay when it throws. While a handler works, its message stays invisible to others. Close the consumer to stop it.
      *
      * @param handler may block
      * @param options how many messages are handled at a time, and what happens to failed ones
      * @return stops the consumer when it is closed
      * @throws SessionExpiredException if the options name a session that is over
-     * @throws io.sinkron.UnavailableException if the node was closed
+     * @throws io.sinkron.UnavailableException if the node was closed, or has all the consumers that it can carry: 8,192
+     *     at a client, and 65,536 at a member
      */
     QueueConsumer subscribe(MessageHandler<T> handler, ConsumerOptions options);
 

@@ -193,6 +193,16 @@ class ClientRequestsTest {
     }
 
     @Test
+    void waitingReceivesLeaveAllTheRoomOfOtherCalls() {
+        IntStream.range(0, 9_216).forEach(i -> member.call(60_000, RECEIVE));
+        assertEquals(
+                new Refusal.Overloaded("open receives of a client", 9_216), member.answer(member.call(9, RECEIVE)));
+        IntStream.range(0, 8_192).forEach(i -> member.call(60_000, STATS));
+        assertEquals(9_216 + 8_192, sent());
+        assertEquals(new Refusal.Overloaded("openCalls", 8_192), member.answer(member.call(9, STATS)));
+    }
+
+    @Test
     void fewListingsAreAtTheMemberAndKeepAlivesOvertakeTheOthers() {
         IntStream.range(0, ClientLimits.OPEN_CALLS).forEach(i -> member.call(60_000, LIST));
         assertEquals(ClientLimits.OPEN_LISTINGS, sent());

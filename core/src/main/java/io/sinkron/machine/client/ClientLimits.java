@@ -5,8 +5,14 @@ import org.jspecify.annotations.NullMarked;
 /** The limits and times that clients and members both know. */
 @NullMarked
 public final class ClientLimits {
-    /** The most open requests of a client, and its most open commands. */
+    /** The most open requests of a client beside its receives, and its most open commands. */
     public static final int OPEN_CALLS = 8_192;
+
+    /** The most subscriptions of a client. */
+    public static final int SUBSCRIPTIONS = 8_192;
+
+    /** The most open receives of a client: one for each subscription, and some that the application makes itself. */
+    public static final int OPEN_RECEIVES = SUBSCRIPTIONS + 1_024;
 
     /** So many reads of single locks may be open beyond the limits of calls, which a flood of sends may reach. */
     public static final int LOCK_READS = 64;

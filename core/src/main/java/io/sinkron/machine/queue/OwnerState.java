@@ -5,14 +5,12 @@ import io.sinkron.Bytes;
 import io.sinkron.common.Timers;
 import io.sinkron.machine.queue.MoveTransfer.InternalRequest;
 import io.sinkron.machine.queue.Work.Stage;
+import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
-import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
  * The owner's state over all its queues: finished requests, parked consumers, and the timers of requests and queues.
@@ -46,6 +44,11 @@ final class OwnerState {
     private final ArrayDeque<InternalRequest> internal = new ArrayDeque<>();
     private int parkedCount;
 
+    /** The unfinished receives, in every stage. */
+    final BySession<Work> receives = new BySession<>();
+
+    final DeliveryHolders holders = new DeliveryHolders();
+
     OwnerState(QueueBrokerOptions options) {
         this.options = options;
     }
@@ -74,6 +77,9 @@ final class OwnerState {
     void end(Work work) {
         work.stage = Stage.FINISHED;
         works.cancel(work.timer);
+        if (work.request instanceof QueueRequest.Dequeue dequeue) {
+            receives.remove(dequeue.consumer(), work);
+        }
     }
 
     /** Takes the next ended request; null for none. */
@@ -98,7 +104,7 @@ final class OwnerState {
 
     void park(OwnedQueue queue, Work work, long now) {
         work.stage = Stage.PARKED;
-        queue.parked.add(work);
+        (RequestRules.isWatch(work.request) ? queue.watches : queue.parked).add(work);
         parkedCount++;
         work.timer = works.reschedule(work.timer, work.waitEnd, work);
         if (!queue.hasSweepAt) {
@@ -107,8 +113,17 @@ final class OwnerState {
     }
 
     void unpark(OwnedQueue queue, Work work) {
-        if (queue.parked.remove(work)) {
+        if (queue.parked.remove(work) || queue.watches.remove(work)) {
             parkedCount--;
+        }
+    }
+
+    /** Ends one watch for each message that can be delivered, the oldest first. */
+    void endWatches(OwnedQueue queue, QueueAnswer.Swept swept) {
+        for (long ended = 0; ended < swept.ready() && !queue.watches.isEmpty(); ended++) {
+            Work watch = queue.watches.iterator().next();
+            unpark(queue, watch);
+            finish(watch, swept);
         }
     }
 
@@ -177,15 +192,16 @@ final class OwnerState {
     }
 
     void forget(OwnedQueue queue) {
+        holders.clear(queue.name);
         queues.cancel(queue.timer);
     }
 
     /** Sets when the next message in the queue is due, as the store has reported; -1 for none. */
     void due(OwnedQueue queue, long nextDueMillis, long now) {
         if (nextDueMillis < 0) {
-            queue.nothingDelivered();
+            nothingDelivered(queue);
         }
-        if (nextDueMillis < 0 && queue.parked.isEmpty()) {
+        if (nextDueMillis < 0 && !queue.isAwaited()) {
             queue.hasSweepAt = false;
         } else {
             long in = nextDueMillis < 0 ? GUARD_NANOS : Math.max(1, nextDueMillis) * MILLISECOND;
@@ -193,6 +209,13 @@ final class OwnerState {
             queue.sweepAt = now + Math.min(in, GUARD_NANOS);
         }
         rearm(queue);
+    }
+
+    /** Notes that a queue has no open delivery. A released one may have a successor of the same name here. */
+    void nothingDelivered(OwnedQueue queue) {
+        if (!queue.isReleased) {
+            holders.clear(queue.name);
+        }
     }
 
     /** Makes sure that a queue is looked at again, at the latest after the guard's time. */
@@ -250,8 +273,6 @@ final class OwnerState {
         /** Its latest timer; null before the first. */
         Timers.Timer<OwnedQueue> timer;
 
-        private static final int MAX_CONSUMERS = 1_024;
-
         /** The purpose of a step in a call to the store. */
         enum Purpose {
             CLAIM,
@@ -260,6 +281,7 @@ final class OwnerState {
             SETTLE,
             REQUEST,
             WAKE,
+            COUNT_DELIVERIES,
             TAKE_MOVES
         }
 
@@ -286,6 +308,9 @@ final class OwnerState {
 
         final LinkedHashSet<Work> pending = new LinkedHashSet<>();
         final LinkedHashSet<Work> parked = new LinkedHashSet<>();
+
+        /** The waiting {@linkplain RequestRules#isWatch watches}. They learn of messages from sweeps. */
+        final LinkedHashSet<Work> watches = new LinkedHashSet<>();
 
         /** An estimate of how many waiting consumers could get a message; the store's answer corrects it. */
         int wakeHint;
@@ -336,60 +361,20 @@ final class OwnerState {
         /** How often in a row the store had another claim. */
         int stale;
 
-        /**
-         * Consumers that may hold deliveries, which are returned at once when the consumer ends. At most
-         * {@link #MAX_CONSUMERS}, oldest first. While some are unknown, any consumer may hold deliveries.
-         */
-        private final LinkedHashSet<String> consumers = new LinkedHashSet<>();
-
-        /** False if an earlier owner has delivered messages, until the store reports that no delivery is open. */
-        private boolean knowsAllConsumers;
-
         OwnedQueue(String name) {
             this.name = name;
         }
 
-        /** Notes that a named consumer has received messages. */
-        void delivered(String consumer) {
-            if (!consumer.isEmpty() && consumers.add(consumer) && consumers.size() > MAX_CONSUMERS) {
-                consumers.remove(consumers.iterator().next());
-                knowsAllConsumers = false;
-            }
-        }
-
-        /** Notes that no delivery is open. */
-        void nothingDelivered() {
-            consumers.clear();
-            knowsAllConsumers = true;
-        }
-
-        /** Notes that any consumer may hold deliveries. */
-        void unknownDelivered() {
-            knowsAllConsumers = false;
-        }
-
-        /** Forgets a consumer that has ended. Returns whether it may have open deliveries. */
-        boolean ended(String consumer) {
-            return consumers.remove(consumer) || !knowsAllConsumers && claim != 0;
-        }
-
-        /** Returns the unfinished dequeues of a consumer's session, in every stage. */
-        List<Work> dequeuesOf(String session) {
-            Stream<Work> atStore = outstanding == null
-                    ? Stream.empty()
-                    : outstanding.stream().map(Step::work).filter(Objects::nonNull);
-            return Stream.of(pending.stream(), parked.stream(), atStore)
-                    .flatMap(Function.identity())
-                    .filter(work -> !work.isFinished() && work.request.isDequeueOf(session))
-                    .distinct()
-                    .toList();
+        /** Whether a receive or a watch waits for a message. */
+        boolean isAwaited() {
+            return !parked.isEmpty() || !watches.isEmpty();
         }
 
         /** Whether the queue's state can be dropped without losing anything except its claim. */
         boolean isIdle() {
             return outstanding == null
                     && pending.isEmpty()
-                    && parked.isEmpty()
+                    && !isAwaited()
                     && holding.isEmpty()
                     && transfer == null
                     && arrived.isEmpty()

@@ -79,6 +79,10 @@ public final class QueueBroker {
     private final DirectCalls direct;
     private final Supplier<QueueTables> replica;
     private final Map<Long, OpenCall> calls = new HashMap<>();
+
+    /** The receives among those calls. They wait for long, so they don't count against the others' limit. */
+    private final BySession<OpenCall> receives = new BySession<>();
+
     private final Map<Long, Work> localConsumers = new HashMap<>();
     private final RelayedReceives relayed;
 
@@ -144,7 +148,8 @@ public final class QueueBroker {
         this.now = now;
         QueueRequest wanted = atLevel(normal(request));
         Refusal refusal = isClosing ? Refusal.Unavailable.STOPPING : RequestRules.check(queue, wanted);
-        if (refusal == null && calls.size() >= options.maxCalls()) {
+        int open = wanted instanceof QueueRequest.Dequeue ? receives.size() : calls.size() - receives.size();
+        if (refusal == null && open >= options.maxCalls()) {
             refusal = new Refusal.Overloaded("maxCalls", options.maxCalls());
         }
         if (refusal != null) {
@@ -155,7 +160,14 @@ public final class QueueBroker {
         opened.relay = relay;
         opened.maybeDone = relay.isPresent() && relay.get().attempt() > 1;
         calls.put(call, opened);
-        direct.add(opened);
+        if (wanted instanceof QueueRequest.Dequeue dequeue) {
+            receives.add(dequeue.consumer(), opened);
+        }
+        if (RequestRules.isWatch(wanted)) {
+            route(opened);
+        } else {
+            direct.add(opened);
+        }
         drain();
         if (opened.stage == OpenCall.Stage.GATHERED && calls.containsKey(call)) {
             opened.timer = timers.schedule(deadline, opened);
@@ -353,7 +365,8 @@ public final class QueueBroker {
         if (call.internal == null) {
             calls.remove(call.id);
             direct.ended(call);
-            if (call.isDequeue()) {
+            if (call.request instanceof QueueRequest.Dequeue dequeue) {
+                receives.remove(dequeue.consumer(), call);
                 localConsumers.remove(call.id);
             }
             if (!cancelled.contains(call)) {
@@ -625,7 +638,7 @@ public final class QueueBroker {
      */
     public void consumerEnded(String session, Refusal over, long now) {
         this.now = now;
-        inOrder(call -> call.request.isDequeueOf(session)).forEach(call -> endDequeue(call, over));
+        receives.of(session).forEach(call -> endDequeue(call, over));
         owner.consumerEnded(session, now);
         drain();
     }

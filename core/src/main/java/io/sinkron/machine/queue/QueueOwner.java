@@ -29,6 +29,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The owner's side of the broker. Gathers requests for each queue that this node owns, keeps one call to the store for
@@ -81,7 +82,7 @@ final class QueueOwner {
         this.options = options;
         this.self = self;
         this.state = state;
-        this.batches = new BatchMaker(options, nonces);
+        this.batches = new BatchMaker(options, nonces, state.holders);
         this.nonces = nonces;
     }
 
@@ -92,7 +93,12 @@ final class QueueOwner {
             state.finish(work, new Refusal.Overloaded("maxQueues", options.maxQueues()));
             return;
         }
-        if (!queue.parked.isEmpty() && work.waits(now) && state.canPark()) {
+        if (work.request instanceof QueueRequest.Dequeue dequeue) {
+            state.receives.add(dequeue.consumer(), work);
+        }
+        if (RequestRules.isWatch(work.request)) {
+            watch(queue, work, now);
+        } else if (!queue.parked.isEmpty() && work.waits(now) && state.canPark()) {
             // Waits behind the other consumers; the first of them checks for all.
             state.park(queue, work, now);
             queue.wakeHint = Math.max(1, queue.wakeHint);
@@ -104,6 +110,15 @@ final class QueueOwner {
             state.armDeadline(work);
         }
         dirty.add(queue);
+    }
+
+    private void watch(OwnedQueue queue, Work work, long now) {
+        if (state.canPark()) {
+            state.park(queue, work, now);
+            queue.isSweepDue = true;
+        } else {
+            state.finish(work, new Refusal.Overloaded("maxParked", options.maxParked()));
+        }
     }
 
     /**
@@ -164,12 +179,15 @@ final class QueueOwner {
         OwnedQueue queue = table == null ? null : queues.get(part.queue());
         if (queue != null) {
             queue.isAbsent = false;
-            part.consumers().forEach(queue::delivered);
+            for (String consumer : part.consumers()) {
+                state.holders.delivered(queue.name, consumer);
+            }
             QueueAnswer.Swept swept = table.swept(storeMillis);
             state.due(queue, swept.nextDueMillis(), now);
             queue.hasMoves |= swept.movesPending();
             // A consumer that isn't parked yet looks at the queue after this command.
             BatchMaker.hint(queue, queue.parked.isEmpty() ? 0 : swept.ready());
+            state.endWatches(queue, swept);
             dirty.add(queue);
         }
     }
@@ -177,7 +195,7 @@ final class QueueOwner {
     /** Looks at all queues anew, because a snapshot has replaced commands that {@link #changed} has not seen. */
     void missedChanges() {
         for (OwnedQueue queue : queues.values()) {
-            queue.unknownDelivered();
+            state.holders.doubt(queue.name);
             queue.isSweepDue = true;
             dirty.add(queue);
         }
@@ -193,13 +211,14 @@ final class QueueOwner {
         if (ended.size() > MAX_ENDED) {
             ended.remove();
         }
-        for (OwnedQueue queue : queues.values()) {
-            // planted: queue-06
-            queue.dequeuesOf(consumer).forEach(this::abandon);
-            if (queue.ended(consumer)) {
-                returnDeliveries(queue, consumer);
-            }
-        }
+        // planted: queue-06
+        state.receives.of(consumer).forEach(this::abandon);
+        Set<String> names = state.holders.ended(consumer);
+        // A queue without a claim returns the deliveries of ended consumers when it gets one.
+        state.holders.uncertain().stream()
+                .filter(name -> queues.get(name).claim != 0)
+                .forEach(names::add);
+        names.forEach(name -> returnDeliveries(queues.get(name), consumer));
     }
 
     private void returnDeliveries(OwnedQueue queue, String consumer) {
@@ -230,6 +249,8 @@ final class QueueOwner {
         if (queue == null && (queues.size() < options.maxQueues() || evictOne())) {
             queue = new OwnedQueue(name);
             queues.put(name, queue);
+            // An earlier owner may have delivered messages.
+            state.holders.doubt(name);
         }
         return queue;
     }
@@ -277,7 +298,8 @@ final class QueueOwner {
         queues.remove(queue.name);
         dirty.remove(queue);
         state.forget(queue);
-        List<Work> parked = List.copyOf(queue.parked);
+        List<Work> parked = new ArrayList<>(queue.parked);
+        parked.addAll(queue.watches);
         parked.forEach(work -> state.unpark(queue, work));
         queue.pending.forEach(work -> state.finishMoved(work, epoch));
         queue.pending.clear();
@@ -558,6 +580,10 @@ final class QueueOwner {
             answered(queue, step.work(), answer, now);
         } else if (answer instanceof QueueAnswer.Swept swept) {
             swept(queue, swept, now);
+        } else if (answer instanceof QueueAnswer.Counted counted) {
+            if (counted.inFlight() == 0) {
+                state.nothingDelivered(queue);
+            }
         } else if (answer instanceof QueueAnswer.Claimed claimed) {
             queue.claim = claimed.epoch();
         } else if (answer instanceof QueueAnswer.Moves moves) {
@@ -580,8 +606,10 @@ final class QueueOwner {
             giveBack(queue.name, received.deliveries()).ifPresent(back -> sendBeforeReturns(queue, back));
         } else if (!received.deliveries().isEmpty() || !work.waits(now)) {
             state.unpark(queue, work);
-            if (!received.deliveries().isEmpty() && work.request instanceof QueueRequest.Dequeue dequeue) {
-                queue.delivered(dequeue.consumer());
+            if (!received.deliveries().isEmpty()
+                    && !queue.isReleased
+                    && work.request instanceof QueueRequest.Dequeue dequeue) {
+                state.holders.delivered(queue.name, dequeue.consumer());
             }
             state.finish(work, work.sender == null && work.relay.isEmpty() ? received : fitting(queue, received));
         } else if (work.stage == Stage.WAKING) {
@@ -640,6 +668,7 @@ final class QueueOwner {
         state.due(queue, swept.nextDueMillis(), now);
         queue.hasMoves |= swept.movesPending();
         BatchMaker.hint(queue, swept.ready());
+        state.endWatches(queue, swept);
     }
 
     private void moves(OwnedQueue queue, List<QueueAnswer.Moves.Move> moves, long now) {
@@ -789,7 +818,7 @@ final class QueueOwner {
     /**
      * Builds the next call to the store for a queue. It contains everything that arrived during the previous call, within
      * the limits, in this order: the claim, if this node hasn't made it; a sweep; the end of moves; requests
-     * ({@link #groupByKind}); receives for waiting consumers; the next moves. The receives come late, so that they get the
+     * ({@link #groupByKind}); receives for waiting consumers; a sweep for the watches; the next moves. The receives come late, so that they get the
      * messages that the requests made ready.
      */
     static final class BatchMaker {
@@ -810,9 +839,11 @@ final class QueueOwner {
 
         private final QueueBrokerOptions options;
         private final Nonces nonces;
+        private final DeliveryHolders holders;
         private int level = FeatureLevel.V1;
 
-        BatchMaker(QueueBrokerOptions options, Nonces nonces) {
+        BatchMaker(QueueBrokerOptions options, Nonces nonces, DeliveryHolders holders) {
+            this.holders = holders;
             this.options = options;
             this.nonces = nonces;
         }
@@ -832,11 +863,24 @@ final class QueueOwner {
             addSettled(queue, steps);
             addRequests(queue, steps);
             groupByKind(steps);
+            addCount(queue, steps);
             addWakes(queue, steps);
+            if (!queue.watches.isEmpty() && !steps.isEmpty() && !endsWithSweep(steps)) {
+                addSweep(queue, steps);
+            }
             if (queue.hasMoves && queue.transfer == null && !queue.isMoveBackingOff) {
                 steps.add(new Step(Purpose.TAKE_MOVES, new QueueOp.TakeMoves(queue.movesBehind, MOVES_LIMIT), null));
             }
             return steps;
+        }
+
+        /** Asks an uncertain queue whether it has deliveries at all, so that not every session's end must visit it. */
+        private void addCount(OwnedQueue queue, List<Step> steps) {
+            if (holders.isUncertain(queue.name)
+                    && steps.size() + 2 < options.maxBatchOperations()
+                    && steps.stream().anyMatch(step -> step.operation() instanceof QueueOp.ReturnConsumer)) {
+                steps.add(new Step(Purpose.COUNT_DELIVERIES, new QueueOp.Stats(), null));
+            }
         }
 
         /** Joins the next call that writes anyway, because a call that only reads needs no log entry. */
@@ -853,7 +897,7 @@ final class QueueOwner {
         private static boolean needsClaim(OwnedQueue queue) {
             return queue.isSweepDue
                     || !queue.pending.isEmpty()
-                    || !queue.parked.isEmpty()
+                    || queue.isAwaited()
                     || !queue.arrived.isEmpty()
                     || queue.hasMoves;
         }
@@ -912,7 +956,7 @@ final class QueueOwner {
         }
 
         private void addWakes(OwnedQueue queue, List<Step> steps) {
-            int room = options.maxBatchOperations() - 1 - steps.size();
+            int room = options.maxBatchOperations() - (queue.watches.isEmpty() ? 1 : 2) - steps.size();
             int wakes = Math.min(room, queue.wakeHint);
             Iterator<Work> parked = queue.parked.iterator();
             while (wakes > 0 && parked.hasNext()) {

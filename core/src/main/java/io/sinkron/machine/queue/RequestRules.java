@@ -24,7 +24,7 @@ public final class RequestRules {
     public static Refusal check(String queue, QueueRequest request) {
         Refusal refusal = name("queue", queue);
         if (refusal == null && request instanceof QueueRequest.Dequeue dequeue) {
-            refusal = range("max", dequeue.max(), 1, Limits.MAX_MESSAGES);
+            refusal = range("max", dequeue.max(), isWatch(request) ? 0 : 1, Limits.MAX_MESSAGES);
             refusal = refusal != null
                     ? refusal
                     : range("waitMillis", dequeue.waitMillis(), 0, Limits.MAX_RECEIVE_WAIT_MILLIS);
@@ -36,6 +36,16 @@ public final class RequestRules {
         return refusal == null && request instanceof QueueRequest.Operate operate
                 ? check(queue, operate.operation())
                 : refusal;
+    }
+
+    /**
+     * Whether a subscription asks for no message. Such a <i>watch</i> waits like a receive, and ends with
+     * {@link QueueAnswer.Swept} as soon as a message can be delivered.
+     */
+    static boolean isWatch(QueueRequest request) {
+        return request instanceof QueueRequest.Dequeue dequeue
+                && dequeue.max() == 0
+                && dequeue.kind() == QueueOp.Receive.Kind.RESERVING;
     }
 
     private static Refusal name(String field, String name) {

@@ -67,6 +67,9 @@ final class ClientRequests {
     private long lastId;
     private long sentBytes;
 
+    /** How many of the held and sent requests are receives. */
+    private int receives;
+
     /** How many answers the present connection has brought. */
     private long answers;
 
@@ -101,6 +104,10 @@ final class ClientRequests {
             this.deadlineNanos = deadlineNanos;
             this.bytes = bytes(request);
         }
+
+        int receives() {
+            return request.isReceive() ? 1 : 0;
+        }
     }
 
     /** A listing counts with the size that its answer may have, so that few are open at once. */
@@ -119,11 +126,8 @@ final class ClientRequests {
     void call(Call call, ClientRequest request, long now) {
         boolean isKeepAlive = request instanceof ClientRequest.KeepAlive;
         boolean isLockRead = request instanceof ClientRequest.ReadLocks && !request.isListing();
-        int most = ClientLimits.OPEN_CALLS
-                + (isKeepAlive ? ClientLimits.OPEN_CALLS : isLockRead ? ClientLimits.LOCK_READS : 0);
-        Optional<Refusal> refusal = held.size() + sent.size() >= most
-                ? Optional.of(new Refusal.Overloaded("openCalls", most))
-                : ClientRules.refusal(request);
+        int more = isKeepAlive ? ClientLimits.OPEN_CALLS : isLockRead ? ClientLimits.LOCK_READS : 0;
+        Optional<Refusal> refusal = overload(request, more).or(() -> ClientRules.refusal(request));
         if (refusal.isPresent()) {
             outputs.complete(call.id(), refusal.get());
             return;
@@ -138,10 +142,32 @@ final class ClientRequests {
         }
     }
 
+    /**
+     * Receives may wait for long, so they have a room of their own.
+     *
+     * @param more how many requests beyond the usual limit may be open
+     */
+    private Optional<Refusal> overload(ClientRequest request, int more) {
+        if (request.isReceive()) {
+            return receives >= ClientLimits.OPEN_RECEIVES
+                    ? Optional.of(new Refusal.Overloaded("open receives of a client", ClientLimits.OPEN_RECEIVES))
+                    : Optional.empty();
+        }
+        int most = ClientLimits.OPEN_CALLS + more;
+        return held.size() + sent.size() - receives >= most
+                ? Optional.of(new Refusal.Overloaded("openCalls", most))
+                : Optional.empty();
+    }
+
+    private void hold(Open open) {
+        held.put(open.id, open);
+        receives += open.receives();
+    }
+
     private Open open(long id, long call, ClientRequest request, long deadlineNanos, long now) {
         Open open = new Open(id, call, request, deadlineNanos, now);
         open.timer = deadlines.schedule(deadlineNanos, open);
-        held.put(open.id, open);
+        hold(open);
         return open;
     }
 
@@ -235,6 +261,7 @@ final class ClientRequests {
     private Optional<Open> take(long id) {
         Open open = sent.remove(id);
         sentBytes -= open == null ? 0 : open.bytes;
+        receives -= open == null ? 0 : open.receives();
         return Optional.ofNullable(open);
     }
 
@@ -315,7 +342,7 @@ final class ClientRequests {
         } else if (maybeDone && (!mayRepeat || open.breaks > MAX_BREAKS)) {
             end(open, withoutAnswer(open, "the connection to the member broke before its answer"));
         } else {
-            held.put(open.id, open);
+            hold(open);
         }
     }
 
@@ -342,7 +369,8 @@ final class ClientRequests {
     private void end(Open open, Answer answer) {
         open.isEnded = true;
         deadlines.cancel(open.timer);
-        held.remove(open.id);
+        Open removed = held.remove(open.id);
+        receives -= removed == null ? 0 : removed.receives();
         if (byCall.remove(open.call) != null) {
             outputs.complete(open.call, answer);
         }
@@ -368,6 +396,7 @@ final class ClientRequests {
         }
         List<Open> open = List.copyOf(sent.values());
         sent.clear();
+        receives -= open.stream().mapToInt(Open::receives).sum();
         sentBytes = 0;
         answers = 0;
         open.forEach(each -> again(each, true, false));

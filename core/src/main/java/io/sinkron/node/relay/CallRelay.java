@@ -50,12 +50,12 @@ final class CallRelay {
             return;
         }
         boolean isOfGroup = request instanceof ClientRequest.Reconfigure || request instanceof ClientRequest.Transfer;
-        ServedClient.OpenCall call =
-                new ServedClient.OpenCall(client, message.id(), nextCall++, bytes, isOfGroup, request.isListing());
+        ServedClient.OpenCall call = new ServedClient.OpenCall(
+                client, message.id(), nextCall++, bytes, isOfGroup, request.isListing(), request.isReceive());
         client.listings += call.isListing() ? 1 : 0;
         open.put(call.call(), call);
         client.calls.put(call.id(), call);
-        load.opened(client, bytes);
+        load.opened(call);
         host.call(call(
                 client,
                 message,
@@ -99,7 +99,7 @@ final class CallRelay {
             throw new InvariantViolation("the call " + id + " of a client has ended twice");
         }
         ServedClient client = call.client();
-        load.ended(client, call.bytes());
+        load.ended(call);
         if (call.isListing()) {
             listed.add(client);
         }

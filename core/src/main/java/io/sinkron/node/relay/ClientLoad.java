@@ -9,7 +9,8 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Counts the open calls and commands of a member's clients. They stay below the member's own limits, so its own calls
  * go on. When they come near a total, only clients that have more than an even share are refused. Commands have their
- * own total, so that floods of sends keep no lock from being taken or released. Pure.
+ * own total, so that floods of sends keep no lock from being taken or released. So have receives, which wait for long
+ * and must leave room for sends and acknowledgements. Pure.
  */
 @NullMarked
 final class ClientLoad {
@@ -25,6 +26,7 @@ final class ClientLoad {
     private static final long SHARED_BYTES = 32 << 20;
 
     private final Total calls = new Total();
+    private final Total receives = new Total();
     private final Total commands = new Total();
     private int clients;
 
@@ -64,10 +66,15 @@ final class ClientLoad {
         if (request.isListing() && client.listings >= CLIENT_LISTINGS) {
             return Optional.of(new Refusal.Overloaded("open listings of a client", CLIENT_LISTINGS));
         }
+        if (request.isReceive() && client.receives >= receives.allowedCount()) {
+            return Optional.of(new Refusal.Overloaded("open receives of a client", receives.allowedCount()));
+        } else if (request.isReceive()) {
+            return Optional.empty();
+        }
         boolean isKeepAlive = request instanceof ClientRequest.KeepAlive;
         boolean isLockRead = request instanceof ClientRequest.ReadLocks && !request.isListing();
         int most = isKeepAlive ? 2 * CLIENT_CALLS : calls.allowedCount() + (isLockRead ? ClientLimits.LOCK_READS : 0);
-        if (client.calls.size() >= most || calls.count >= BUSY_CALLS + 2 * SHARED_CALLS) {
+        if (client.calls.size() - client.receives >= most || calls.count >= BUSY_CALLS + 2 * SHARED_CALLS) {
             return Optional.of(new Refusal.Overloaded("open calls of a client", most));
         } else if (!isKeepAlive && !isLockRead && client.callBytes >= calls.allowedBytes()) {
             return Optional.of(new Refusal.Overloaded("open bytes of a client", calls.allowedBytes()));
@@ -80,14 +87,23 @@ final class ClientLoad {
         return client.proposed.size() < commands.allowedCount() && client.commandBytes < commands.allowedBytes();
     }
 
-    void opened(ServedClient client, int size) {
-        calls.add(1, size);
-        client.callBytes += size;
+    void opened(ServedClient.OpenCall call) {
+        count(call, 1);
     }
 
-    void ended(ServedClient client, int size) {
-        calls.add(-1, -size);
-        client.callBytes -= size;
+    void ended(ServedClient.OpenCall call) {
+        count(call, -1);
+    }
+
+    /** The size of a receive has a small bound, so the number of receives bounds their bytes. */
+    private void count(ServedClient.OpenCall call, int sign) {
+        if (call.isReceive()) {
+            receives.add(sign, 0);
+            call.client().receives += sign;
+        } else {
+            calls.add(sign, sign * call.bytes());
+            call.client().callBytes += (long) sign * call.bytes();
+        }
     }
 
     void proposed(ServedClient client, int size) {

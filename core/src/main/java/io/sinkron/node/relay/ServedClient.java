@@ -71,10 +71,20 @@ final class ServedClient {
     /** Its listings that are open, or have ended in this turn. */
     int listings;
 
+    /** Its receives that have not ended. */
+    int receives;
+
     boolean hasAskedForGrants;
 
     /** @param call the member's own id of the call */
-    record OpenCall(ServedClient client, long id, long call, int bytes, boolean isOfGroup, boolean isListing) {}
+    record OpenCall(
+            ServedClient client,
+            long id,
+            long call,
+            int bytes,
+            boolean isOfGroup,
+            boolean isListing,
+            boolean isReceive) {}
 
     record Proposed(int bytes, long atNanos) {}
 

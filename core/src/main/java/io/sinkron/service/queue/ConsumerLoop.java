@@ -3,7 +3,6 @@ package io.sinkron.service.queue;
 import io.sinkron.CancelledException;
 import io.sinkron.UnavailableException;
 import io.sinkron.lock.SessionExpiredException;
-import io.sinkron.queue.ClientQueues.Settled;
 import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.MessageHandler;
 import io.sinkron.queue.QueueConsumer;
@@ -15,10 +14,10 @@ import io.sinkron.spi.QueueAnswer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Deque;
-import java.util.LinkedHashSet;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
@@ -40,7 +39,8 @@ import org.slf4j.LoggerFactory;
  * handlers only if one runs long, because the round trip would cost more than they do. A suspect is always confirmed
  * first, and runs alone.
  *
- * <p>Handlers run on the subscription's own threads. Everything else runs on any thread and never waits. Thread-safe.
+ * <p>A subscription takes one of the shared {@link HandlerThreads} only while it has a handler to run. Everything else
+ * runs on any thread and never waits. Thread-safe.
  */
 @NullMarked
 final class ConsumerLoop<T> implements QueueConsumer {
@@ -51,7 +51,6 @@ final class ConsumerLoop<T> implements QueueConsumer {
     private static final Duration RECEIVE_WAIT = Duration.ofSeconds(20);
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final int MOST_DOUBLINGS = 6;
-    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** How long a suspect waits for running handlers and their acknowledgements. */
     private static final long QUIET_NANOS = HeldMessage.HOLD_NANOS / 2;
@@ -71,19 +70,25 @@ final class ConsumerLoop<T> implements QueueConsumer {
     private final RunningHandlers running;
     private final PrefetchWindow window;
     private final Alarm alarm;
-    private final Signal work = new Signal();
+    private final HandlerThreads pool;
     private final Signal progress = new Signal();
-    private final Set<Thread> threads = new LinkedHashSet<>();
 
-    /** Messages that no thread has taken, in the queue's order. */
+    /** The threads that work for this subscription. Never iterated. */
+    private final Set<Thread> threads = new HashSet<>();
+
+    /** The numbers in the names of those threads. */
+    private final BitSet threadNumbers = new BitSet();
+
+    /** Messages that wait for an idle handler, in the queue's order. */
     private final Deque<HeldMessage<T>> waiting = new ArrayDeque<>();
 
     /** Messages that {@link #advance} is to give back. */
     private final List<HeldMessage<T>> unwanted = new ArrayList<>();
 
     private long waitingBytes;
-    private int busyThreads;
-    private int startedThreads;
+
+    /** The messages that have left {@link #waiting}: they are being confirmed, wait for a thread, or are handled. */
+    private int busy;
 
     /** The session of the held messages; null while there is none. */
     private @Nullable KeptSession session;
@@ -121,6 +126,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
             MessageHandler<T> handler,
             ConsumerOptions options,
             @Nullable Pacer pacer,
+            HandlerThreads pool,
             Supplier<CompletableFuture<KeptSession>> sessions,
             Consumer<ConsumerLoop<?>> onEnd) {
         this.platform = platform;
@@ -130,6 +136,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
         this.handler = handler;
         this.options = options;
         this.pacer = pacer;
+        this.pool = pool;
         this.sessions = sessions;
         this.onEnd = onEnd;
         this.window = new PrefetchWindow(options.prefetch());
@@ -141,8 +148,17 @@ final class ConsumerLoop<T> implements QueueConsumer {
 
     // Receiving
 
-    /** Does what the present state calls for: acknowledges, gives messages back, or asks for more. Follows every change. */
+    /** Begins handlers, acknowledges, gives messages back, or asks for more, as the state calls for. Follows every change. */
     void advance() {
+        advance(false);
+    }
+
+    /**
+     * @param isThreadFree whether the calling thread can run a handler
+     * @return the job that is left to that thread; null for none
+     */
+    private @Nullable Job advance(boolean isThreadFree) {
+        List<Job> jobs;
         long now = platform.nanos();
         List<HeldMessage<T>> surplus = List.of();
         KeptSession current;
@@ -166,9 +182,17 @@ final class ConsumerLoop<T> implements QueueConsumer {
             isGathering = hasWork && wanted == 0 && !settlements.blocksAGroup();
             isOvertaking &= wanted == 0;
             current = session;
-            hasEnded = isClosed && threads.isEmpty() && isSettled();
-            if (suspect != null) {
-                work.wakeAll();
+            hasEnded = isClosed && busy == 0 && isSettled();
+            jobs = takeJobs(now);
+        }
+        Job kept = null;
+        for (Job job : jobs) {
+            if (job.mustConfirm) {
+                job.confirm();
+            } else if (isThreadFree && kept == null) {
+                kept = job;
+            } else {
+                pool.execute(job);
             }
         }
         if (!isGathering) {
@@ -185,9 +209,13 @@ final class ConsumerLoop<T> implements QueueConsumer {
         if (hasEnded) {
             alarm.cancel();
             running.close();
+            if (pacer != null) {
+                pacer.close();
+            }
             onEnd.accept(this);
         }
         progress.wakeAll();
+        return kept;
     }
 
     private synchronized void returned() {
@@ -196,9 +224,9 @@ final class ConsumerLoop<T> implements QueueConsumer {
 
     /** Whether a stopped consumer holds only the messages of its running handlers. */
     private boolean isSettled() {
-        // A busy thread without a running handler still confirms its message, or hands in the result.
+        // A busy message without a running handler is about to begin, or its result is being handed in.
         return receiving == null
-                && busyThreads == running.count()
+                && busy == running.count()
                 && unwanted.isEmpty()
                 && returning == 0
                 && settlements.isIdle();
@@ -227,7 +255,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
 
     /** Returns for how many messages there is room. */
     private int room() {
-        return options.concurrency() - busyThreads + window.size(options.concurrency() - running.slowCount());
+        return options.concurrency() - busy + window.size(options.concurrency() - running.slowCount());
     }
 
     /** Returns how many messages to ask for now; 0 while more than half of the room is taken. */
@@ -288,7 +316,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
             receiving = null;
             failures = 0;
             int room = room();
-            int idle = options.concurrency() - busyThreads;
+            int idle = options.concurrency() - busy;
             boolean isTaking = result.isPermitted() && !isClosed && !isOvertaking && session == in;
             for (int i = 0; i < deliveries.size(); i++) {
                 HeldMessage<T> message =
@@ -303,8 +331,6 @@ final class ConsumerLoop<T> implements QueueConsumer {
                     unwanted.add(message);
                 }
             }
-            startThreads(now);
-            work.wakeAll();
         }
         advance();
     }
@@ -368,7 +394,6 @@ final class ConsumerLoop<T> implements QueueConsumer {
         synchronized (this) {
             giveBackWaiting();
             call = receiving;
-            work.wakeAll();
         }
         if (call != null) {
             call.withdraw();
@@ -378,136 +403,132 @@ final class ConsumerLoop<T> implements QueueConsumer {
 
     // Handling
 
-    /** Starts as many threads as there is work for. */
-    private void startThreads(long now) {
-        while (threads.size() < Math.min(options.concurrency(), busyThreads + waiting.size())) {
-            Thread thread = newThread();
-            try {
-                thread.start();
-            } catch (OutOfMemoryError none) {
-                LOG.warn(
-                        "No thread for the consumer of queue '{}'; {} of {} run",
-                        queue,
-                        threads.size(),
-                        options.concurrency());
-                pausedUntilNanos = now + (FIRST_PAUSE_NANOS << MOST_DOUBLINGS);
-                return;
+    /** Takes a waiting message for each idle handler. */
+    private List<Job> takeJobs(long now) {
+        List<Job> jobs = new ArrayList<>(0);
+        while (busy < options.concurrency() && !waiting.isEmpty()) {
+            HeldMessage<T> first = waiting.element();
+            long quietUntil = first.arrivedNanos() + QUIET_NANOS;
+            if (first.isSuspect() && quietUntil - now > 0 && (busy > 0 || !settlements.isIdle())) {
+                alarm.setBy(quietUntil);
+                break;
             }
-            startedThreads++;
-            threads.add(thread);
+            waiting.remove();
+            waitingBytes -= first.sizeBytes();
+            busy++;
+            jobs.add(new Job(first, session, first.isSuspect() || !window.isFast()));
         }
+        return jobs;
     }
 
-    private Thread newThread() {
-        Runnable code = () -> options.threads().ifPresentOrElse(this::handOver, this::handleAll);
-        Thread thread = platform.thread("sinkron-consumer-" + queue + "-" + (startedThreads + 1), code);
-        Platform.preferLoader(thread, subscribersLoader);
-        return thread;
-    }
+    /** A message on its way to a handler. */
+    private final class Job implements HandlerThreads.Task {
+        private final HeldMessage<T> message;
+        private final @Nullable KeptSession receivedIn;
+        private final boolean mustConfirm;
 
-    /** Lets a thread of the application's factory take the calling thread's place. The factory is code of the application. */
-    private void handOver(ThreadFactory factory) {
-        Thread own = Thread.currentThread();
-        Thread successor = own;
-        try {
-            successor = Objects.requireNonNull(factory.newThread(this::handleAll), "the factory returned null");
-            successor.setContextClassLoader(own.getContextClassLoader());
-            replace(own, successor);
-            successor.start();
-        } catch (RuntimeException | Error none) {
-            LOG.warn(
-                    "The thread factory of the consumer of queue '{}' has failed; a thread of the node steps in",
-                    queue,
-                    none);
-            replace(successor, own);
-            handleAll();
+        Job(HeldMessage<T> message, @Nullable KeptSession receivedIn, boolean mustConfirm) {
+            this.message = message;
+            this.receivedIn = receivedIn;
+            this.mustConfirm = mustConfirm;
         }
-    }
 
-    private synchronized void replace(Thread former, Thread next) {
-        threads.remove(former);
-        threads.add(next);
-    }
-
-    /** A message that a thread has taken. */
-    private record Turn<T>(HeldMessage<T> message, @Nullable KeptSession session, boolean mustConfirm) {}
-
-    private void handleAll() {
-        for (Turn<T> turn = next(); turn != null; turn = next()) {
-            boolean mayBegin = (!turn.mustConfirm || confirm(turn.message)) && begin(turn);
-            long began = platform.nanos();
-            boolean isReadyAgain = mayBegin && running.run(turn.message, handler);
-            long now = platform.nanos();
-            synchronized (this) {
-                if (isReadyAgain) {
-                    pausedUntilNanos = now + FIRST_PAUSE_NANOS;
-                }
-                busyThreads--;
-                if (suspect == turn.message) {
-                    suspect = null;
-                }
-                if (mayBegin) {
-                    window.handled(now - began);
+        /** Lets the queue count the delivery. The job takes a thread only afterwards. */
+        void confirm() {
+            var unused = running.extend(List.of(message)).whenComplete((confirmed, error) -> {
+                if (error == null && confirmed.stale().isEmpty()) {
+                    pool.execute(this);
                 } else {
-                    unwanted.add(turn.message);
-                    giveBackWaiting();
+                    giveBack(message);
+                    advance();
                 }
+            });
+        }
+
+        @Override
+        public void run(boolean isThreadOfFactory) {
+            Thread thread = Thread.currentThread();
+            int number = addThread(thread);
+            if (!isThreadOfFactory) {
+                thread.setName("sinkron-consumer-" + queue + "-" + number);
             }
+            Platform.preferLoader(thread, subscribersLoader);
+            try {
+                for (Job job = this; job != null; job = advance(true)) {
+                    handle(job);
+                }
+            } finally {
+                removeThread(thread, number);
+            }
+        }
+
+        @Override
+        public void refused() {
+            synchronized (ConsumerLoop.this) {
+                pausedUntilNanos = platform.nanos() + (FIRST_PAUSE_NANOS << MOST_DOUBLINGS);
+            }
+            giveBack(message);
             advance();
         }
-        advance();
     }
 
-    /** Waits for the calling thread's next message. Returns null if the thread is to end. */
-    private @Nullable Turn<T> next() {
+    /** Notes a thread that works for this subscription, and returns the number for its name. */
+    private synchronized int addThread(Thread thread) {
+        threads.add(thread);
+        int number = threadNumbers.nextClearBit(1);
+        threadNumbers.set(number);
+        return number;
+    }
+
+    private synchronized void removeThread(Thread thread, int number) {
+        threads.remove(thread);
+        threadNumbers.clear(number);
+    }
+
+    private void handle(Job job) {
+        if (!begin(job)) {
+            giveBack(job.message);
+            return;
+        }
+        long began = platform.nanos();
+        boolean isReadyAgain = running.run(job.message, handler);
         long now = platform.nanos();
-        long idleUntil = now + IDLE_NANOS;
-        while (true) {
-            CompletableFuture<Void> change;
-            long until = idleUntil;
-            synchronized (this) {
-                HeldMessage<T> first = firstWaiting(now);
-                if (first == null && (isClosed || now - idleUntil >= 0)) {
-                    threads.remove(Thread.currentThread());
-                    return null;
-                }
-                if (first != null) {
-                    until = first.arrivedNanos() + QUIET_NANOS;
-                    if (!first.isSuspect() || now - until >= 0 || (busyThreads == 0 && settlements.isIdle())) {
-                        waiting.remove();
-                        waitingBytes -= first.sizeBytes();
-                        busyThreads++;
-                        return new Turn<>(first, session, first.isSuspect() || !window.isFast());
-                    }
-                }
-                change = work.next();
+        synchronized (this) {
+            if (isReadyAgain) {
+                pausedUntilNanos = now + FIRST_PAUSE_NANOS;
             }
-            platform.awaitUninterruptibly(change, until - now);
-            now = platform.nanos();
+            free(job.message);
+            window.handled(now - began);
         }
     }
 
-    /** Returns whether the queue has counted the delivery. */
-    private boolean confirm(HeldMessage<T> message) {
-        CompletableFuture<Settled> call = running.extend(List.of(message));
-        return platform.awaitUninterruptibly(call, message.untilNanos() - platform.nanos())
-                && !call.isCompletedExceptionally()
-                && call.join().stale().isEmpty();
+    /** Gives back a busy message that can't begin, and those behind it. */
+    private synchronized void giveBack(HeldMessage<T> message) {
+        free(message);
+        unwanted.add(message);
+        giveBackWaiting();
+    }
+
+    private void free(HeldMessage<T> message) {
+        busy--;
+        if (suspect == message) {
+            suspect = null;
+        }
     }
 
     /** Returns whether the handler may begin. The lock makes sure that a later stop interrupts it. */
-    private synchronized boolean begin(Turn<T> turn) {
+    private synchronized boolean begin(Job job) {
         long now = platform.nanos();
         if (isClosed
                 || session == null
-                || session != turn.session
+                || session != job.receivedIn
                 || !session.isValid()
-                || turn.message.mayHaveExpired(now)) {
+                || job.message.mayHaveExpired(now)) {
             return false;
         }
         // Code of the application may have interrupted this thread between two messages.
         Thread.interrupted();
-        running.begin(turn.message, turn.mustConfirm, now);
+        running.begin(job.message, job.mustConfirm, now);
         return true;
     }
 
@@ -521,6 +542,12 @@ final class ConsumerLoop<T> implements QueueConsumer {
         long now = platform.nanos();
         awaitThreads(now + RunningHandlers.STOP_NANOS);
         awaitSettled(now + Math.max(SETTLE_NANOS, end - now));
+    }
+
+    /** Returns the factory of this consumer's threads; null for the node's own. */
+    @Nullable
+    ThreadFactory threadFactory() {
+        return options.threads().orElse(null);
     }
 
     Duration closeTimeout() {
@@ -547,9 +574,9 @@ final class ConsumerLoop<T> implements QueueConsumer {
         }
     }
 
-    /** Waits until all threads but the calling one have ended, at most until that time. */
+    /** Waits until all handlers but the calling one have ended, at most until that time. */
     void awaitThreads(long endNanos) {
-        await(() -> threads.size() <= (threads.contains(Thread.currentThread()) ? 1 : 0), endNanos);
+        await(() -> busy <= (threads.contains(Thread.currentThread()) ? 1 : 0), endNanos);
     }
 
     /** Waits until the queue has taken the results of the handlers that have ended, at most until that time. */

@@ -1,23 +1,25 @@
 package io.sinkron.service.queue;
 
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.queue.ConsumerOptions.Rate;
 import io.sinkron.service.Calls;
 import io.sinkron.service.lock.KeptSession;
 import io.sinkron.service.lock.Turn;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives for a subscription with a rate. Each message needs a permit. A {@link Turn} at the queue's lock brings some
  * permits, and lasts as long as the rate needs to earn them. Locks serve this better than a counter in a cache: their
  * waiters are woken in order, and a full cluster has a reserve for them, so that its backlog can be drained.
  *
- * <p>A consumer that expects messages waits in line for a turn, and then receives without waiting. An idle one waits for
- * messages, and then tries for a turn; without one it gives them back and joins the line. So no message waits for a
- * permit. Permits are valid only briefly, because those that consumers had saved up would add to one burst.
+ * <p>A consumer receives only while it has permits, so it always gets the queue's first message. An idle one watches
+ * the queue without taking a message, and joins the line when one is ready. Permits are valid only briefly, because
+ * those that consumers had saved up would add to one burst.
  *
  * <p>Makes one receive at a time; the futures order the accesses to its fields.
  */
@@ -25,9 +27,6 @@ import org.jspecify.annotations.NullMarked;
 final class Pacer {
     /** A turn brings the permits of this time, so that a high rate costs few commands. Permits are valid as long. */
     private static final long BATCH_MILLIS = 100;
-
-    /** How much longer than expected a consumer waits in line before it looks for a dead holder. */
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
 
     private final Calls calls;
     private final Queues queues;
@@ -39,14 +38,22 @@ final class Pacer {
     private final int batch;
 
     private final long validNanos;
+
+    /** A turn that is given up with the next receive, or when the consumer ends. */
+    private final AtomicReference<@Nullable Turn> leftOver = new AtomicReference<>();
+
     private int permits;
     private long permitsUntilNanos;
+
+    /** When the last turn was granted, and how many of its permits were spent. */
+    private long grantedNanos;
+
+    private int spent;
 
     /** How long the last receive after a turn took. Permits outlast a slow link, or its consumer would never begin. */
     private long roundTripNanos;
 
     private boolean expectsMessages;
-    private Duration busyFor = Duration.ZERO;
 
     Pacer(Calls calls, Queues queues, String queue, Rate rate) {
         this.calls = calls;
@@ -60,15 +67,30 @@ final class Pacer {
                 TimeUnit.MILLISECONDS.toNanos(BATCH_MILLIS), rate.period().toNanos() / 2);
     }
 
-    /** As {@link Queues#reserve}, for as many messages as the rate permits. */
+    /** As {@link Queues#reserve}, for as many messages as the rate permits. It may end early without a message. */
     Reservation reserve(KeptSession session, int max, Duration wait) {
         Reservation whole = new Reservation();
-        int left = permitsLeft();
-        int wanted = Math.min(max, left > 0 ? left : batch);
-        return whole.endWith(
-                left == 0 && expectsMessages
-                        ? afterTurn(whole, session, wanted)
-                        : receive(whole, session, wanted, wait).thenCompose(got -> permit(whole, session, got)));
+        Turn former = leftOver.getAndSet(null);
+        long leftNanos = permitsUntilNanos - now();
+        if (permits > 0 && leftNanos > 0) {
+            whole.endWith(receive(whole, session, Math.min(max, permits), Duration.ofNanos(leftNanos))
+                    .thenApply(this::spend));
+        } else {
+            permits = 0;
+            whole.endWith(expectsMessages ? afterTurn(whole, session, max) : watch(whole, session, wait));
+        }
+        if (former != null) {
+            former.giveUp();
+        }
+        return whole;
+    }
+
+    /** Leaves the line. Call it when no receive is under way, and all unwanted messages are back. */
+    void close() {
+        Turn former = leftOver.getAndSet(null);
+        if (former != null) {
+            former.giveUp();
+        }
     }
 
     private CompletableFuture<Reservation.Result> receive(Reservation whole, KeptSession in, int max, Duration wait) {
@@ -77,73 +99,93 @@ final class Pacer {
         return step.result();
     }
 
-    private CompletableFuture<Reservation.Result> afterTurn(Reservation whole, KeptSession session, int count) {
+    /**
+     * Waits until a message is ready. Members of release 0.3.0 can't watch a queue, so beside them the consumer receives
+     * a message and gives it back. Another consumer may overtake that message meanwhile.
+     */
+    private CompletableFuture<Reservation.Result> watch(Reservation whole, KeptSession session, Duration wait) {
+        int max = calls.port().status().level() >= FeatureLevel.V4 ? 0 : 1;
+        return receive(whole, session, max, wait).thenApply(got -> {
+            expectsMessages = got.wasReady();
+            return got.withoutPermit();
+        });
+    }
+
+    private CompletableFuture<Reservation.Result> afterTurn(Reservation whole, KeptSession session, int max) {
+        int count = (int) Math.min(batch, Math.max(max, usablePermits()));
         Duration length = lengthFor(count);
-        Turn turn =
-                new Turn(calls, session, lock, length, PATIENCE.plus(busyFor).plus(length.multipliedBy(2)));
+        Turn turn = new Turn(calls, session, lock, length, lengthFor(batch));
         whole.onWithdrawal(turn::giveUp);
-        return turn.answer().thenCompose(isGranted -> {
-            busyFor = turn.busyFor();
-            if (!isGranted) {
-                return CompletableFuture.completedFuture(new Reservation.Result(List.of(), now(), true));
-            }
+        return turn.granted().thenCompose(granted -> {
             whole.onWithdrawal(() -> {});
             // Giving a short turn back isn't worth that the next one waits for this receive.
             boolean isShort = length.toMillis() <= BATCH_MILLIS;
             if (isShort) {
                 turn.use();
             }
-            long granted = now();
-            return receive(whole, session, count, Duration.ZERO)
+            grantedNanos = now();
+            spent = 0;
+            return receive(whole, session, Math.min(max, count), Duration.ZERO)
                     .whenComplete((got, error) -> {
-                        boolean isUsed = gain(
-                                count,
-                                granted,
-                                error == null && !got.deliveries().isEmpty());
-                        if (!isShort && isUsed) {
-                            turn.use();
-                        } else if (!isShort) {
-                            turn.giveUp();
+                        boolean hasMessages = error == null && got.wasReady();
+                        gain(count, hasMessages);
+                        if (!isShort) {
+                            endLongTurn(session, turn, length, hasMessages);
                         }
                     })
-                    .thenCompose(got -> permit(whole, session, got));
+                    .thenApply(this::spend);
         });
     }
 
-    /** Takes the permits of a turn if its receive has brought messages in time. Returns whether it has. */
-    private boolean gain(int count, long grantedNanos, boolean hasMessages) {
+    /**
+     * Returns how many permits the consumer can spend in half of their life, at the speed that it had since the last
+     * turn. Quick handlers with little room so need no turn for each receive, and slow ones waste no permits.
+     */
+    private long usablePermits() {
+        return Math.min(2L * spent, spent * (validNanos / 2) / Math.max(1, now() - grantedNanos));
+    }
+
+    /** Takes the permits of a turn if its receive has brought messages in time. */
+    private void gain(int count, boolean hasMessages) {
         long now = now();
-        boolean isUsed = hasMessages && now - grantedNanos <= Math.max(validNanos, 2 * roundTripNanos);
+        boolean isInTime = now - grantedNanos <= Math.max(validNanos, 2 * roundTripNanos);
         roundTripNanos = hasMessages ? now - grantedNanos : 0;
-        permits = isUsed ? count : 0;
+        permits = hasMessages && isInTime ? count : 0;
         permitsUntilNanos = now + validNanos;
-        return isUsed;
+    }
+
+    private void endLongTurn(KeptSession session, Turn turn, Duration length, boolean hasMessages) {
+        if (!hasMessages) {
+            turn.giveUp();
+        } else if (permits == 0) {
+            // The messages came too late. The next turn must find them in the queue.
+            leftOver.set(turn);
+        } else {
+            if (length.compareTo(Turn.LOOK_AFTER) > 0) {
+                keepPlace(session);
+            }
+            turn.use();
+        }
+    }
+
+    /** Stands in line while all handlers are busy. A consumer with a higher rate would end this turn otherwise. */
+    private void keepPlace(KeptSession session) {
+        Turn place = new Turn(calls, session, lock, Duration.ofMillis(1), lengthFor(batch));
+        var unused = place.granted().thenRun(place::giveUp);
+        leftOver.set(place);
     }
 
     /** Spends permits on the messages that have come, or marks them to be given back. */
-    private CompletableFuture<Reservation.Result> permit(
-            Reservation whole, KeptSession session, Reservation.Result got) {
+    private Reservation.Result spend(Reservation.Result got) {
         int count = got.deliveries().size();
         expectsMessages = count > 0;
-        if (count <= permitsLeft()) {
-            permits -= count;
-            return CompletableFuture.completedFuture(got);
+        if (count == 0 || count > permits || now() - permitsUntilNanos > 2 * roundTripNanos) {
+            permits = 0;
+            return got.withoutPermit();
         }
-        Turn turn = new Turn(calls, session, lock, lengthFor(count), Duration.ZERO);
-        whole.onWithdrawal(turn::giveUp);
-        return turn.answer().handle((isGranted, error) -> {
-            whole.onWithdrawal(() -> {});
-            busyFor = turn.busyFor();
-            boolean isPermitted = error == null && isGranted;
-            if (isPermitted) {
-                turn.use();
-            }
-            return new Reservation.Result(got.deliveries(), got.askedNanos(), isPermitted);
-        });
-    }
-
-    private int permitsLeft() {
-        return permitsUntilNanos - now() > 0 ? permits : 0;
+        permits -= count;
+        spent += count;
+        return got;
     }
 
     /** Returns the time in which the rate earns so many permits, rounded up. */

@@ -2,14 +2,18 @@ package io.sinkron.service.queue;
 
 import io.sinkron.Refusal;
 import io.sinkron.UnavailableException;
+import io.sinkron.cluster.NodeStatus.MemberState;
 import io.sinkron.lock.LockSession;
 import io.sinkron.lock.SessionExpiredException;
+import io.sinkron.machine.client.ClientLimits;
 import io.sinkron.machine.lock.LockAnswer;
+import io.sinkron.machine.queue.QueueBrokerOptions;
 import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.MessageHandler;
 import io.sinkron.queue.QueueConsumer;
 import io.sinkron.runtime.Platform;
 import io.sinkron.service.Calls;
+import io.sinkron.service.Refusals;
 import io.sinkron.service.lock.KeptSession;
 import io.sinkron.service.lock.SessionLocks;
 import io.sinkron.service.lock.Sessions;
@@ -17,10 +21,13 @@ import io.sinkron.spi.QueueAnswer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.ThreadFactory;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -28,7 +35,19 @@ import java.util.function.Supplier;
 public final class QueueConsumers {
     private final Calls calls;
     private final Sessions sessions;
-    private final Set<ConsumerLoop<?>> open = new CopyOnWriteArraySet<>();
+    private final Set<ConsumerLoop<?>> open = new LinkedHashSet<>();
+
+    /** The threads of the open subscriptions, by their factory; null stands for the node's own. Never iterated. */
+    private final Map<ThreadFactory, SharedThreads> threads = new IdentityHashMap<>();
+
+    private static final class SharedThreads {
+        final HandlerThreads pool;
+        int subscriptions;
+
+        SharedThreads(HandlerThreads pool) {
+            this.pool = pool;
+        }
+    }
 
     /** One step for all consumers, so that a session doesn't keep closed ones in memory. */
     private final Function<KeptSession, CompletableFuture<Void>> atSessionEnd = this::sessionOver;
@@ -53,26 +72,57 @@ public final class QueueConsumers {
             ConsumerOptions options) {
         Supplier<CompletableFuture<KeptSession>> session =
                 options.session().map(this::bound).orElse(sessions::own);
-        ConsumerLoop<T> consumer = new ConsumerLoop<>(
-                calls.platform(),
-                queues,
-                queue,
-                conversion,
-                handler,
-                options,
-                options.rate()
-                        .map(rate -> new Pacer(calls, queues, queue, rate))
-                        .orElse(null),
-                () -> session.get().thenApply(this::watch),
-                open::remove);
+        ConsumerLoop<T> consumer;
         synchronized (this) {
-            if (isClosed) {
-                throw new UnavailableException(new Refusal.Closed());
-            }
+            checkRoom();
+            SharedThreads shared = threads.computeIfAbsent(options.threads().orElse(null), this::newThreads);
+            consumer = new ConsumerLoop<>(
+                    calls.platform(),
+                    queues,
+                    queue,
+                    conversion,
+                    handler,
+                    options,
+                    options.rate()
+                            .map(rate -> new Pacer(calls, queues, queue, rate))
+                            .orElse(null),
+                    shared.pool,
+                    () -> session.get().thenApply(this::watch),
+                    this::ended);
+            shared.subscriptions++;
             open.add(consumer);
         }
         consumer.advance();
         return consumer;
+    }
+
+    /** Each subscription keeps a receive open, and a node has room for only so many. */
+    private void checkRoom() {
+        if (isClosed) {
+            throw new UnavailableException(new Refusal.Closed());
+        }
+        boolean isClient = calls.port().status().memberState() == MemberState.CLIENT;
+        int most = isClient ? ClientLimits.SUBSCRIPTIONS : QueueBrokerOptions.DEFAULT.maxCalls();
+        if (open.size() >= most) {
+            throw Refusals.exception(
+                    new Refusal.Overloaded("subscriptions of a " + (isClient ? "client" : "member"), most));
+        }
+    }
+
+    private SharedThreads newThreads(ThreadFactory factory) {
+        String name = "sinkron-" + calls.port().status().self() + "-handler";
+        return new SharedThreads(new HandlerThreads(calls.platform(), name, factory));
+    }
+
+    /** Forgets a subscription. Idle threads end with the last one that may need them. */
+    private synchronized void ended(ConsumerLoop<?> consumer) {
+        if (open.remove(consumer) && --threads.get(consumer.threadFactory()).subscriptions == 0) {
+            threads.remove(consumer.threadFactory()).pool.close();
+        }
+    }
+
+    private synchronized List<ConsumerLoop<?>> all() {
+        return List.copyOf(open);
     }
 
     private Supplier<CompletableFuture<KeptSession>> bound(LockSession session) {
@@ -98,7 +148,7 @@ public final class QueueConsumers {
      * is closed after {@link #close}.
      */
     private CompletableFuture<Void> sessionOver(KeptSession session) {
-        List<ConsumerLoop<?>> all = List.copyOf(open);
+        List<ConsumerLoop<?>> all = all();
         all.forEach(consumer -> consumer.sessionOver(session));
         return CompletableFuture.allOf(all.stream()
                 .filter(consumer -> consumer.isBoundTo(session))
@@ -132,6 +182,6 @@ public final class QueueConsumers {
         long left = longest.toNanos() - (now - began);
         all.forEach(consumer -> consumer.awaitSettled(now + Math.min(ConsumerLoop.SETTLE_NANOS, left)));
         // Only handlers that ignore their interrupt are left. A later call doesn't wait for them again.
-        open.clear();
+        all.forEach(this::ended);
     }
 }

@@ -244,7 +244,7 @@ public final class Queues implements QueueService, ClientQueues {
         });
     }
 
-    /** Receives for a subscription. */
+    /** Receives for a subscription. With a {@code max} of 0 it only waits until a message is ready. */
     Reservation reserve(String queue, int max, Duration wait, Duration visibility, String session) {
         QueueRequest request =
                 new QueueRequest.Dequeue(max, wait.toMillis(), visibility.toMillis(), session, Kind.RESERVING);
@@ -253,10 +253,7 @@ public final class Queues implements QueueService, ClientQueues {
         boolean isClient = calls.port().status().memberState() == MemberState.CLIENT;
         Operation<Reservation.Result> call = calls.begin(
                 isClient ? visibility : CallOptions.DEFAULT.timeout().plus(wait));
-        long id = call.send(
-                to(queue, request),
-                answer -> call.complete(new Reservation.Result(
-                        Refusals.expect(answer, QueueAnswer.Received.class).deliveries(), asked, true)));
+        long id = call.send(to(queue, request), answer -> call.complete(Reservation.Result.of(answer, asked)));
         Reservation reservation = new Reservation();
         reservation.onWithdrawal(() -> calls.port().cancel(id));
         return reservation.endWith(call.end());

@@ -1,6 +1,8 @@
 package io.sinkron.service.queue;
 
+import io.sinkron.Answer;
 import io.sinkron.runtime.Failures;
+import io.sinkron.service.Refusals;
 import io.sinkron.spi.QueueAnswer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -21,9 +23,24 @@ final class Reservation {
      * The reserved messages.
      *
      * @param askedNanos when the request for them was sent
+     * @param wasReady whether the queue had a message; a watch brings none even then
      * @param isPermitted false if the consumer's rate has no room for them, so that they must go back
      */
-    record Result(List<QueueAnswer.Delivery> deliveries, long askedNanos, boolean isPermitted) {}
+    record Result(List<QueueAnswer.Delivery> deliveries, long askedNanos, boolean wasReady, boolean isPermitted) {
+        /** Takes the answer to a receive or a watch; throws the exception of a refusal. */
+        static Result of(Answer answer, long askedNanos) {
+            if (answer instanceof QueueAnswer.Swept) {
+                return new Result(List.of(), askedNanos, true, true);
+            }
+            List<QueueAnswer.Delivery> deliveries =
+                    Refusals.expect(answer, QueueAnswer.Received.class).deliveries();
+            return new Result(deliveries, askedNanos, !deliveries.isEmpty(), true);
+        }
+
+        Result withoutPermit() {
+            return new Result(deliveries, askedNanos, wasReady, false);
+        }
+    }
 
     /** Returns the end, which completes on the library's threads. */
     CompletableFuture<Result> result() {

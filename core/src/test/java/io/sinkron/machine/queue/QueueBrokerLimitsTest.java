@@ -14,6 +14,8 @@ import io.sinkron.cluster.View;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -245,5 +247,56 @@ class QueueBrokerLimitsTest {
         assertInstanceOf(Refusal.Unavailable.class, ended.get(look));
         answerStore();
         assertEquals(2, ended.size(), "late answers complete no call twice");
+    }
+
+    @Test
+    void waitingReceivesLeaveTheRoomOfOtherCalls() {
+        start(options(2, 10, 10, 10, 10, 1 << 20));
+        QueueRequest receive = new QueueRequest.Dequeue(1, 3_000, 0, "s");
+        call("a", receive);
+        call("b", receive);
+        assertEquals(new Refusal.Overloaded("maxCalls", 2), ended.get(call("c", receive)));
+        long send = call("a", enqueue(1));
+        answerStore();
+        assertInstanceOf(QueueAnswer.Enqueued.class, ended.get(send));
+    }
+
+    @Test
+    void theEndsOfSessionsCostLessThanOpeningTheQueuesThatTheyDontConcern() {
+        start(QueueBrokerOptions.DEFAULT);
+        ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+        long began = threads.getCurrentThreadCpuTime();
+        for (int i = 0; i < 3_000; i++) {
+            call("tenant-" + i, new QueueRequest.Dequeue(1, 3_000, 0, "s"));
+            answerStore();
+        }
+        long opened = threads.getCurrentThreadCpuTime();
+        for (int i = 0; i < 3_000; i++) {
+            broker.consumerEnded("stranger-" + i, new Refusal.Cancelled(), now);
+        }
+        long endsNanos = threads.getCurrentThreadCpuTime() - opened;
+        assertTrue(endsNanos <= opened - began, endsNanos + " ns, and " + (opened - began) + " ns for the queues");
+        assertEquals(Map.of(), ended);
+
+        broker.consumerEnded("s", new Refusal.Cancelled(), now);
+        turn();
+        assertEquals(3_000, ended.size());
+    }
+
+    @Test
+    void aNewOwnerAsksAQueueWithDelayedMessagesOnlyAtTheFirstEndOfASession() {
+        NewMessage later = new NewMessage(Bytes.utf8("m"), Map.of(), 4, 60_000, 0, Optional.empty(), Optional.empty());
+        QueueOp send = new QueueOp.Enqueue(List.of(later), Optional.empty(), Bytes.utf8("nonce-of-enqueue"));
+        store.execute("q", 1, List.of(new QueueOp.Claim(), send), 1_000);
+        start(QueueBrokerOptions.DEFAULT);
+        broker.adopt(List.of("q"), now);
+        turn();
+        answerStore();
+        for (int calls : List.of(1, 0)) {
+            broker.consumerEnded("stranger-" + calls, new Refusal.Cancelled(), now);
+            turn();
+            assertEquals(calls, underWay.size());
+            answerStore();
+        }
     }
 }

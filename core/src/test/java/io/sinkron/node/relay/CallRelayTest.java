@@ -103,6 +103,20 @@ class CallRelayTest {
     }
 
     @Test
+    void theWaitingReceivesOfAllClientsLeaveTheRoomOfOtherCalls() {
+        ClientRequest receive = new ClientRequest.ToQueue("q", new QueueRequest.Dequeue(1, 20_000, 0, "s"));
+        load.clients(4);
+        assertEquals(
+                List.of(16_384, 16_384, 4_096),
+                Stream.of(client, client(), client())
+                        .map(each -> untilRefused(each, receive, 0))
+                        .toList());
+        assertEquals(16_384, untilRefused(client, DESCRIBE, 0));
+        made.subList(0, 16_384).forEach(call -> relay.completed(call.id(), new QueueAnswer.NoSuchQueue("q")));
+        assertTrue(request(client, receive, 0));
+    }
+
+    @Test
     void clientsShareTheBytesOfABusyMember() {
         load.clients(2);
         assertEquals(

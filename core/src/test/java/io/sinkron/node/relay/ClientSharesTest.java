@@ -33,7 +33,8 @@ class ClientSharesTest {
 
     @Test
     void floodsOfSendsLeaveRoomForLocks() {
-        clients.forEach(client -> load.opened(client, 16 * MEBIBYTE));
+        clients.forEach(
+                client -> load.opened(new ServedClient.OpenCall(client, 1, 1, 16 * MEBIBYTE, false, false, false)));
         assertTrue(load.refusal(first, OF_QUEUE).isPresent());
         assertTrue(load.mayPropose(first));
         assertEquals(

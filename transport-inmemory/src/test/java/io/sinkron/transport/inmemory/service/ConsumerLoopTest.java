@@ -196,12 +196,13 @@ class ConsumerLoopTest {
     @Test
     void noHandlerBeginsAMessageWhoseConfirmationIsStaleOrFails() {
         send(1);
-        node.during(Extend.class, () -> {
-            node.sinkron.queues().purge("q");
-            node.answer(Extend.class, UNAVAILABLE).once();
-            queue.send("next");
-        });
+        Rule confirmation = node.holdCalls(Extend.class).once();
         queue.subscribe(this::note);
+        confirmation.awaitUse();
+        node.sinkron.queues().purge("q");
+        node.answer(Extend.class, UNAVAILABLE).once();
+        queue.send("next");
+        confirmation.end();
         node.pass(2_000);
         assertEquals(List.of("next/1"), begun);
         assertEquals(3, node.calls(Extend.class).size());
@@ -512,7 +513,15 @@ class ConsumerLoopTest {
     void aConsumerThatWaitsForItsRateClosesAtOnce() {
         send(2);
         QueueConsumer consumer = queue.subscribe(this::note, USUAL.rate(1, ofSeconds(60)));
-        node.until(() -> node.calls(Acquire.class).size() == 2);
+        node.pass(500);
+        assertEquals(
+                1,
+                node.sinkron
+                        .locks()
+                        .administration()
+                        .status("sinkron:rate:q")
+                        .waiters()
+                        .size());
 
         assertAbout(0, node.millisOf(consumer::close));
         assertTrue(node.wasCancelled(Acquire.class));

@@ -1,0 +1,43 @@
+package io.sinkron.machine.queue;
+
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+
+/** Finds the elements that belong to a session, so that its end costs nothing for all others. Pure. */
+@NullMarked
+final class BySession<T> {
+    /** Never iterated. */
+    private final Map<String, Set<T>> elements = new HashMap<>();
+
+    private int size;
+
+    void add(String session, T element) {
+        if (elements.computeIfAbsent(session, first -> new LinkedHashSet<>()).add(element)) {
+            size++;
+        }
+    }
+
+    void remove(String session, T element) {
+        Set<T> ofSession = elements.get(session);
+        if (ofSession != null && ofSession.remove(element)) {
+            size--;
+            if (ofSession.isEmpty()) {
+                elements.remove(session);
+            }
+        }
+    }
+
+    /** Returns a copy of a session's elements, in the order of their addition. */
+    List<T> of(String session) {
+        return List.copyOf(elements.getOrDefault(session, Set.of()));
+    }
+
+    /** Returns the number of elements of all sessions. */
+    int size() {
+        return size;
+    }
+}
