@@ -55,7 +55,7 @@ class PrimaryMovesTest {
 
     @BeforeEach
     void start() {
-        old = RedisProcess.start();
+        old = RedisProcess.startWithDebug();
         next = RedisProcess.start();
         name = new TcpProxy(old);
     }

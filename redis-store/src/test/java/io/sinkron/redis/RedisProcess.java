@@ -54,6 +54,11 @@ final class RedisProcess implements AutoCloseable {
         return startBinary(binaries().get(0), settings);
     }
 
+    /** Starts a server that takes {@code DEBUG}, which Redis 7 and later ones refuse unless they are told. */
+    static RedisProcess startWithDebug() {
+        return hasVersion(binaries().get(0), "6") ? start() : start("enable-debug-command", "local");
+    }
+
     static RedisProcess startBinary(String binary, String... settings) {
         return startWith(Map.of(), binary, settings);
     }
