@@ -141,17 +141,18 @@ final class LifeCycle implements Activity {
         return ClosingChecks.isReady(run.environment().node(node));
     }
 
-    /** Asks for a change, and again while another one is under way. */
+    /** Asks for a change, and again while another one is under way or the outcome is unknown, as an operator would. */
     private void change(Caller caller, MembershipChange change) {
         long began = run.now();
         ClusterService cluster = caller.node().cluster();
-        while (caller.patiently(
-                                        Duration.ZERO,
-                                        () -> cluster.reconfigureAsync(change, CallOptions.DEFAULT)
-                                                .get())
-                                .failure()
-                        instanceof ChangeInProgressException
-                && !run.hasPassed(began, LEAVING_TIME)) {
+        while (true) {
+            Ending<?> ending = caller.patiently(
+                    Duration.ZERO,
+                    () -> cluster.reconfigureAsync(change, CallOptions.DEFAULT).get());
+            boolean isOpen = ending.failure() instanceof ChangeInProgressException || ending.isUnknown();
+            if (!isOpen || run.hasPassed(began, LEAVING_TIME)) {
+                return;
+            }
             caller.sleep(Duration.ofMillis(100));
         }
     }
