@@ -3,6 +3,7 @@ package io.sinkron.machine.cluster;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.Setting;
 import io.sinkron.common.Command.CommandBody;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
@@ -42,20 +43,38 @@ public sealed interface ClusterCommand extends CommandBody {
     record LeasesShortened(long change) implements ClusterCommand {}
 
     /**
-     * Begins a leader's timing of the open sessions: each is unconfirmed until {@link ConfirmSessions} names it. From
-     * feature level 3 on. Ignored in another term, and if it is repeated.
+     * Marks all open sessions as unconfirmed, each until {@link ConfirmSessions} names it. From feature level 3 on.
+     * Ignored in another term, and if it is repeated.
      *
      * @param term the leader's term
      * @param passedMillis at least this time has passed since the last command of this kind
-     * @param overlapMillis how long earlier leaders may still extend sessions that are confirmed
+     * @param overlapMillis how long a leader may still extend sessions that it takes for confirmed
      */
     record AgeSessions(long term, long passedMillis, long overlapMillis) implements ClusterCommand {}
 
-    /** States that these sessions have sent a keepalive since {@link AgeSessions}. From feature level 3 on. */
+    /**
+     * Removes the marks of {@link AgeSessions} from these sessions. It also states that they have sent a keepalive in
+     * this term, unless it is an {@linkplain #exempting exemption}. From feature level 3 on.
+     */
     record ConfirmSessions(List<String> sessions) implements ClusterCommand {
         /** Takes an immutable copy. */
         public ConfirmSessions {
             sessions = List.copyOf(sessions);
+        }
+
+        /**
+         * Returns a command that only removes the marks. Its first id is empty. No session has that id, so a member of
+         * release 0.3.0 removes the same marks.
+         */
+        public static ConfirmSessions exempting(List<String> sessions) {
+            List<String> ids = new ArrayList<>(List.of(""));
+            ids.addAll(sessions);
+            return new ConfirmSessions(ids);
+        }
+
+        /** Whether {@link #exempting} has made it. */
+        public boolean isExemption() {
+            return !sessions.isEmpty() && sessions.get(0).isEmpty();
         }
     }
 

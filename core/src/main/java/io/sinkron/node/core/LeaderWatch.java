@@ -83,6 +83,7 @@ final class LeaderWatch {
     boolean observe(long now) {
         boolean wasOnDuty = duties.isOnDuty();
         duties.observe(isReadyLeader(), raft.term(), raft.earlierQuorumEndNanos(), applier.state(), now);
+        duties.hasAppliedAll(applier.state().appliedIndex() >= raft.commitIndex());
         boolean isNewLeader = !raft.leader().equals(leader);
         boolean hasWon = raft.role() == Role.LEADER && role != Role.LEADER;
         boolean isChanged = isNewLeader || raft.role() != role || raft.term() != term;

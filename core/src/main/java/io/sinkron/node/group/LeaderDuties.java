@@ -85,6 +85,11 @@ public final class LeaderDuties {
         }
     }
 
+    /** Notes whether this node has applied all entries that it knows to be committed. */
+    public void hasAppliedAll(boolean isSo) {
+        confirmations.hasAppliedAll(isSo);
+    }
+
     /** Sets the members of the group. */
     public void groupChanged(Collection<NodeId> members, long now) {
         views.groupChanged(members, now);
@@ -115,12 +120,14 @@ public final class LeaderDuties {
     public void sessionOpened(String session, long ttlMillis, long now) {
         if (isOnDuty) {
             sessions.opened(session, ttlMillis, now);
+            confirmations.opened(session);
         }
     }
 
     public void sessionEnded(String session) {
         if (isOnDuty) {
             sessions.ended(session);
+            confirmations.ended(session);
         }
     }
 
@@ -160,13 +167,13 @@ public final class LeaderDuties {
     }
 
     /** Keeps a keepalive until the log has confirmed its session, if it must wait for that. Returns whether it did. */
-    boolean holds(NodeId from, LockMessage.KeepAlive question) {
-        return confirmations.holds(from, question);
+    boolean holds(NodeId from, LockMessage.KeepAlive question, long now) {
+        return confirmations.holds(from, question, now);
     }
 
     /** Returns the keepalives that were {@linkplain #holds kept} and can be answered. */
-    List<SessionConfirmations.Held> takeConfirmed(long now) {
-        return confirmations.takeConfirmed(now);
+    List<SessionConfirmations.Held> takeConfirmed() {
+        return confirmations.takeConfirmed();
     }
 
     /**
@@ -198,7 +205,7 @@ public final class LeaderDuties {
             nextForgetNanos = heardUntil + PASS_PAUSE_NANOS;
             commands.add(new QueueCommand.ForgetExpired());
         }
-        confirmations.addDue(commands, heardUntil);
+        confirmations.addDue(commands, state, clusterTimeMillis, heardUntil);
         for (String session : sessions.expired(heardUntil)) {
             commands.add(new LockCommand.ExpireSession(session, term));
         }

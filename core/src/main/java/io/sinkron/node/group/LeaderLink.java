@@ -172,7 +172,7 @@ public final class LeaderLink {
             // planted: early-02
             if (ttlMillis == 0 && !question.session().isEmpty()) {
                 confirmEnd(from, question, now);
-            } else if (ttlMillis <= 0 || !duties.holds(from, question)) {
+            } else if (ttlMillis <= 0 || !duties.holds(from, question, now)) {
                 answer(from, question, ttlMillis);
             }
         } else if (message instanceof LockMessage.KeepAliveAnswer answer) {
@@ -186,7 +186,7 @@ public final class LeaderLink {
 
     /** Answers the keepalives that have waited for the log. Returns whether there were any. */
     public boolean answerConfirmed(BooleanSupplier isSure, long now) {
-        List<SessionConfirmations.Held> confirmed = duties.takeConfirmed(now);
+        List<SessionConfirmations.Held> confirmed = duties.takeConfirmed();
         confirmed.forEach(held -> receive(held.from(), held.question(), isSure.getAsBoolean(), now));
         return !confirmed.isEmpty();
     }

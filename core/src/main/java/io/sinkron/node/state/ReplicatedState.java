@@ -329,6 +329,9 @@ public final class ReplicatedState {
                 answers.forgetLongExcept(group);
             }
         }
+        if (entry.kind() == LogEntry.Kind.NOOP && level >= FeatureLevel.V3) {
+            unconfirmed.termBegan(entry.term(), stampMillis, locks.sessions());
+        }
         if (tokenBase == 0 && command.isPresent()) {
             tokenBase = stampMillis * TOKENS_PER_MILLI;
         }
@@ -555,7 +558,7 @@ public final class ReplicatedState {
             return;
         }
         if (command instanceof ClusterCommand.ConfirmSessions confirmed) {
-            confirmed.sessions().forEach(unconfirmed::remove);
+            unconfirmed.confirm(confirmed, stampMillis);
             return;
         }
         if (command instanceof ClusterCommand.ReportBudget report) {

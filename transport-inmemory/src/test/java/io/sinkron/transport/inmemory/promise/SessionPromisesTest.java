@@ -5,12 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
+import io.sinkron.Effort;
 import io.sinkron.lock.ClientSessions;
+import io.sinkron.lock.SessionStatus;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
+import io.sinkron.transport.inmemory.sim.world.SeededRandom;
 import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -125,5 +131,68 @@ class SessionPromisesTest {
         changeLeader(Change.KILL);
         three.pass(TIME_TO_LIVE.minus(three.now().minus(keptAlive)));
         assertEquals(1, openSessions());
+    }
+
+    /** A session whose caller sends keepalives at odd times, often more than half of its time apart, and then dies. */
+    private final class Mortal {
+        private final Duration timeToLive;
+        private final String label;
+        private final String id;
+        private Duration keptAlive = three.now();
+        private Duration next;
+        private int left;
+
+        Mortal(String label, Duration timeToLive, int keepalives) {
+            this.label = label;
+            this.timeToLive = timeToLive;
+            this.id = three.await(sessions(0).openAsync(timeToLive, label, CallOptions.DEFAULT))
+                    .id();
+            this.next = keptAlive;
+            this.left = keepalives;
+        }
+
+        /** Returns whether the session has ended. */
+        boolean step(List<String> alive, SeededRandom random) {
+            Duration silence = three.now().minus(keptAlive);
+            if (!alive.contains(label)) {
+                assertTrue(silence.compareTo(timeToLive) >= 0, timeToLive + " has ended after " + silence);
+                return true;
+            }
+            assertBetween(Duration.ZERO, timeToLive.multipliedBy(3).plusSeconds(2), silence);
+            if (left > 0 && three.now().compareTo(next) >= 0 && silence.compareTo(timeToLive.minus(STEP)) < 0) {
+                left--;
+                keptAlive = three.now();
+                keepAlive(id);
+                next = keptAlive.plusMillis(random.nextLong(timeToLive.toMillis()));
+            }
+            return false;
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("slow")
+    void sessionsEndNeitherEarlyNorLateUnderLeadersOfAnyDuration(Change change) {
+        for (long seed = Effort.firstSeed(); seed < Effort.firstSeed() + Effort.scale(2); seed++) {
+            SeededRandom random = new SeededRandom(seed).split(change.name());
+            List<Mortal> open = new ArrayList<>();
+            for (int i = 0; i < 12; i++) {
+                open.add(new Mortal("s" + i, Duration.ofSeconds(3 + random.nextInt(8)), random.nextInt(5)));
+            }
+            while (!open.isEmpty()) {
+                for (int steps = 1 + random.nextInt(random.nextBoolean() ? 10 : 120); steps > 0; steps--) {
+                    List<String> alive = three
+                            .call(
+                                    0,
+                                    () -> three.node(0).locks().administration().sessions())
+                            .stream()
+                            .map(SessionStatus::label)
+                            .toList();
+                    open.removeIf(session -> session.step(alive, random));
+                    three.pass(STEP);
+                }
+                changeLeader(change);
+            }
+        }
     }
 }
