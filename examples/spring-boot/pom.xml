@@ -23,6 +23,7 @@
     <integration7.version>7.2.0</integration7.version>
     <modulith.version>1.4.1</modulith.version>
     <micrometer.boot4.version>1.18.0</micrometer.boot4.version>
+    <jedis.boot4.version>8.0.2</jedis.boot4.version>
     <!-- The last release of ShedLock whose test kit is published, and a later one. -->
     <shedlock.version>6.6.1</shedlock.version>
     <shedlock7.version>7.10.1</shedlock7.version>
@@ -210,6 +211,27 @@
       <version>${modulith.version}</version>
       <scope>test</scope>
     </dependency>
+    <!-- The cache providers of an application to which the starter is added. -->
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-context-support</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.github.ben-manes.caffeine</groupId>
+      <artifactId>jcache</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.data</groupId>
+      <artifactId>spring-data-redis</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>redis.clients</groupId>
+      <artifactId>jedis</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -243,6 +265,13 @@
               <Automatic-Module-Name>io.sinkron.spring</Automatic-Module-Name>
             </manifestEntries>
           </archive>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <excludePackageNames>io.sinkron.spring.cache:io.sinkron.spring.support</excludePackageNames>
         </configuration>
       </plugin>
       <!-- Applications of somebody else, built against the artifacts as they will be published: src/it. -->
@@ -308,7 +337,7 @@
               </includes>
             </configuration>
           </execution>
-          <!-- The first tier's compiled classes, with Spring Boot 4 and the releases that it manages. -->
+          <!-- The first tier's tests and those with the tag boot4, with Spring Boot 4 and the releases that it manages. -->
           <execution>
             <id>boot4</id>
             <phase>${slow.phase}</phase>
@@ -316,7 +345,7 @@
               <goal>test</goal>
             </goals>
             <configuration>
-              <groups>none()</groups>
+              <groups>none() | boot4</groups>
               <classpathDependencyExcludes combine.self="override">
                 <exclude>org.springframework:*</exclude>
                 <exclude>org.springframework.boot:*</exclude>
@@ -330,6 +359,7 @@
                 <exclude>io.projectreactor:*</exclude>
                 <exclude>ch.qos.logback:*</exclude>
                 <exclude>net.javacrumbs.shedlock:*</exclude>
+                <exclude>redis.clients:*</exclude>
               </classpathDependencyExcludes>
               <additionalClasspathDependencies>
                 <additionalClasspathDependency>
@@ -366,6 +396,31 @@
                   <groupId>net.javacrumbs.shedlock</groupId>
                   <artifactId>shedlock-core</artifactId>
                   <version>${shedlock7.version}</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-starter-cache</artifactId>
+                  <version>${boot4.version}</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-data-redis</artifactId>
+                  <version>${boot4.version}</version>
+                  <exclusions>
+                    <exclusion>
+                      <groupId>io.lettuce</groupId>
+                      <artifactId>*</artifactId>
+                    </exclusion>
+                    <exclusion>
+                      <groupId>org.springframework.boot</groupId>
+                      <artifactId>spring-boot-netty</artifactId>
+                    </exclusion>
+                  </exclusions>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>redis.clients</groupId>
+                  <artifactId>jedis</artifactId>
+                  <version>${jedis.boot4.version}</version>
                 </additionalClasspathDependency>
               </additionalClasspathDependencies>
               <excludes>

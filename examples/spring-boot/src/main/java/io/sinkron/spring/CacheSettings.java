@@ -4,6 +4,7 @@ import io.sinkron.Bytes;
 import io.sinkron.Codec;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.spring.SinkronProperties.CacheOptions;
+import io.sinkron.spring.cache.CacheSetup;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -123,6 +124,13 @@ final class CacheSettings {
     }
 
     /** @param level the cluster's feature level, as far as this node knows it */
+    CacheSetup setup(String cache, int level) {
+        return new CacheSetup(
+                config(cache, level),
+                this.<Class<?>>option(cache, CacheOptions::type),
+                option(cache, CacheOptions::values) == SinkronProperties.Values.LOCAL);
+    }
+
     CacheConfig<String, Bytes> config(String cache, int level) {
         CacheConfig.Builder<String, Bytes> config = CacheConfig.builder(cache, Codec.utf8(), STORED);
         takenOver.forEach(option -> option.accept(config));

@@ -1,6 +1,7 @@
 package io.sinkron.spring;
 
 import io.sinkron.ServiceKind;
+import io.sinkron.spring.support.Transactions;
 import java.lang.reflect.Method;
 import java.util.Map;
 import java.util.Set;

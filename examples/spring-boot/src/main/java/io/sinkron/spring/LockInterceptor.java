@@ -4,6 +4,8 @@ import io.sinkron.Sinkron;
 import io.sinkron.SinkronException;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
+import io.sinkron.spring.support.Transaction;
+import io.sinkron.spring.support.Transactions;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;

@@ -5,6 +5,8 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
 import io.sinkron.micrometer.SinkronMetrics;
+import io.sinkron.spring.cache.CacheMeters;
+import io.sinkron.spring.cache.SinkronCacheManager;
 import java.time.Duration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.jspecify.annotations.NullMarked;
@@ -45,8 +47,7 @@ final class OptionalConfiguration {
         @Bean
         @Lazy
         MeterBinder sinkronCacheMeters(ObjectProvider<SinkronCacheManager> managers) {
-            return registry ->
-                    managers.ifAvailable(manager -> manager.observe(cache -> new CacheMeters(cache).bindTo(registry)));
+            return registry -> managers.ifAvailable(manager -> CacheMeters.bind(manager, registry));
         }
     }
 

@@ -9,6 +9,7 @@ import io.sinkron.Sinkron;
 import io.sinkron.UnavailableException;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueSettings;
+import io.sinkron.spring.support.Futures;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;

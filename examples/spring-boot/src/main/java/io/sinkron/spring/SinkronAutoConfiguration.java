@@ -2,6 +2,9 @@ package io.sinkron.spring;
 
 import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
+import io.sinkron.spring.cache.AsyncCacheCall;
+import io.sinkron.spring.cache.ProviderChoice;
+import io.sinkron.spring.cache.SinkronCacheManager;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -19,6 +22,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProp
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.interceptor.CacheAspectSupport;
@@ -103,28 +107,60 @@ public final class SinkronAutoConfiguration {
         return new NodeAvailability(health, isHealthOn && properties.required());
     }
 
-    /** Applies with {@code @EnableCaching}, unless the application chooses another cache by a bean or by a type. */
+    /**
+     * Applies with {@code @EnableCaching}, unless the application has a cache manager of its own or names another type.
+     * The {@link ProviderChoice} may still hand the caches back to Spring Boot.
+     */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnBean(CacheAspectSupport.class)
     @ConditionalOnMissingBean(value = CacheManager.class, name = "cacheResolver")
     @ConditionalOnProperty(name = "spring.cache.type", havingValue = "sinkron", matchIfMissing = true)
     static class Caches {
+        private static final String ADVISOR = "sinkronAsyncCacheAdvisor";
+        private static final String VIEWS = "sinkronCacheViews";
+
         @Bean
-        SinkronCacheManager cacheManager(
-                Sinkron node, Codecs codecs, SinkronProperties properties, Environment environment, UsedServices used) {
-            used.add(ServiceKind.CACHES);
-            return new SinkronCacheManager(
-                    node, codecs, new CacheSettings(properties, environment), properties.required());
+        static ProviderChoice sinkronCacheProviderChoice(ConfigurableApplicationContext context) {
+            return new ProviderChoice(
+                    context, SinkronAutoConfiguration.class, SinkronCustomizer.class, List.of(ADVISOR, VIEWS));
         }
 
         @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static ConfigurationPropertiesBindHandlerAdvisor sinkronCacheTypeAdvisor() {
+            return ProviderChoice::ignoringType;
+        }
+
+        @Bean
+        SinkronCacheManager cacheManager(
+                Sinkron node,
+                Codecs codecs,
+                SinkronProperties properties,
+                Environment environment,
+                UsedServices used,
+                ProviderChoice choice) {
+            choice.report(properties.members().isEmpty()
+                    && !node.isClient()
+                    && node.cluster().members().size() == 1);
+            used.add(ServiceKind.CACHES);
+            CacheSettings settings = new CacheSettings(properties, environment);
+            SinkronCacheManager manager = new SinkronCacheManager(
+                    node,
+                    codecs::json,
+                    name -> settings.setup(name, node.cluster().status().level()),
+                    properties.required());
+            settings.names().forEach(name -> Property.set("caches." + name, name, manager::getCache));
+            return manager;
+        }
+
+        @Bean(ADVISOR)
         @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
         static Advisor sinkronAsyncCacheAdvisor() {
             return AsyncCacheCall.advisor(AnnotationConfiguration.ORDER + 2);
         }
 
         /** A bean of its own, because an aspect's configurer may ask for the manager. */
-        @Bean
+        @Bean(VIEWS)
         @Lazy(false)
         InitializingBean sinkronCacheViews(SinkronCacheManager manager, List<CacheAspectSupport> aspects) {
             return () -> aspects.forEach(manager::serve);

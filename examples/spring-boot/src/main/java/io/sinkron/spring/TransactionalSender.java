@@ -8,6 +8,8 @@ import io.sinkron.Sinkron;
 import io.sinkron.UnavailableException;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
+import io.sinkron.spring.support.Transaction;
+import io.sinkron.spring.support.Transactions;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,7 +51,7 @@ final class TransactionalSender implements QueueSender {
             target.send(encoded);
         } else {
             MessageLimits.check(encoded);
-            transaction.sendAfterCommit(() -> sendCommitted(target, encoded));
+            transaction.sendAfterCommit(() -> sendCommitted(target, encoded), MAX_PER_TRANSACTION);
         }
     }
 

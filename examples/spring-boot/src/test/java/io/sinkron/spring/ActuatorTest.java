@@ -12,6 +12,7 @@ import io.micrometer.observation.transport.SenderContext;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
+import io.sinkron.spring.cache.SinkronCacheManager;
 import io.sinkron.transport.inmemory.TestCluster;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

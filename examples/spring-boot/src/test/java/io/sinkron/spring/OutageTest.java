@@ -50,6 +50,9 @@ import reactor.core.scheduler.Schedulers;
 class OutageTest {
     private static final IntSupplier HIT = Assertions::fail;
 
+    /** The manual's limit, beyond which an instance clears the cache. */
+    private static final int MAX_MISSED_KEYS = 1_000;
+
     private static TestCluster cluster;
     private static ConfigurableApplicationContext served;
     private static ConfigurableApplicationContext optional;
@@ -150,7 +153,7 @@ class OutageTest {
         assertEquals(12, here.priceOnce(1, () -> 12));
         assertEquals(13, here.priceLater(1, () -> 13).join());
         assertEquals(14, here.load(1, Mono.just(14)).block());
-        for (int key = 0; key <= CacheOutage.MAX_MISSED_KEYS; key++) {
+        for (int key = 0; key <= MAX_MISSED_KEYS; key++) {
             optional.getBean(CacheManager.class).getCache("many").evict(key);
         }
         assertThrows(

@@ -1,9 +1,11 @@
-package io.sinkron.spring;
+package io.sinkron.spring.cache;
 
 import io.sinkron.Bytes;
 import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.lock.LockService;
+import io.sinkron.spring.support.Futures;
+import io.sinkron.spring.support.Transactions;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -93,7 +95,7 @@ final class SinkronCache implements Cache {
 
     @Override
     public @Nullable ValueWrapper get(Object key) {
-        String text = KeyTexts.of(key);
+        String text = CacheKey.of(key);
         PendingWrites pending = PendingWrites.of(store);
         if (pending != null && pending.hides(text)) {
             return counted(null);
@@ -123,7 +125,7 @@ final class SinkronCache implements Cache {
 
     @Override
     public CompletableFuture<@Nullable ValueWrapper> retrieve(Object key) {
-        String text = KeyTexts.of(key);
+        String text = CacheKey.of(key);
         PendingWrites pending = PendingWrites.of(store);
         if (pending != null && pending.hides(text)) {
             return CompletableFuture.completedFuture(counted(null));
@@ -154,7 +156,7 @@ final class SinkronCache implements Cache {
 
     @Override
     public <T> @Nullable T get(Object key, @Nullable Class<T> required) {
-        String text = KeyTexts.of(key);
+        String text = CacheKey.of(key);
         PendingWrites pending = PendingWrites.of(store);
         Optional<CacheEntry<Bytes>> entry =
                 pending != null && pending.hides(text) ? Optional.empty() : store.read(text);
@@ -177,7 +179,7 @@ final class SinkronCache implements Cache {
     /** A transaction can't hand its value to others before the commit, so it doesn't make them wait. */
     @Override
     public <T> @Nullable T get(Object key, Callable<T> loader) {
-        String text = KeyTexts.of(key);
+        String text = CacheKey.of(key);
         Supplier<ValueWrapper> plainly = () -> {
             SinkronCache view = new SinkronCache(this, declared, true, null);
             ValueWrapper found = view.get(key);
@@ -209,7 +211,7 @@ final class SinkronCache implements Cache {
 
     @Override
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
-        String text = KeyTexts.of(key);
+        String text = CacheKey.of(key);
         SinkronCache view = new SinkronCache(this, declared, true, null);
         Supplier<CompletableFuture<T>> plainly = () -> view.find(text)
                 .thenCompose(found -> counted(found) != null
@@ -240,7 +242,7 @@ final class SinkronCache implements Cache {
             return;
         }
         counters.puts().increment();
-        String text = KeyTexts.of(key);
+        String text = CacheKey.of(key);
         PendingWrites pending = PendingWrites.of(store);
         if (pending != null) {
             pending.put(text, type(), value);
@@ -265,7 +267,7 @@ final class SinkronCache implements Cache {
     /** Acts at once within a transaction, too, as Spring's own transaction-aware caches do. */
     @Override
     public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
-        String text = KeyTexts.of(key);
+        String text = CacheKey.of(key);
         while (true) {
             Optional<CacheEntry<Bytes>> entry = store.read(text);
             ValueWrapper found = store.value(text, entry, type());
@@ -286,7 +288,7 @@ final class SinkronCache implements Cache {
 
     @Override
     public boolean evictIfPresent(Object key) {
-        return await(remove(KeyTexts.of(key)), (errors, failure) -> errors.handleCacheEvictError(failure, this, key));
+        return await(remove(CacheKey.of(key)), (errors, failure) -> errors.handleCacheEvictError(failure, this, key));
     }
 
     @Override

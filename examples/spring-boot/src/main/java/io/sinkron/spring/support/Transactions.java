@@ -1,4 +1,4 @@
-package io.sinkron.spring;
+package io.sinkron.spring.support;
 
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
@@ -15,8 +15,8 @@ import org.springframework.util.ClassUtils;
 
 /** Connects a {@link Transaction} to each of Spring's transactions. Does nothing in an application without them. */
 @NullMarked
-final class Transactions {
-    static final boolean ARE_PRESENT = ClassUtils.isPresent(
+public final class Transactions {
+    public static final boolean ARE_PRESENT = ClassUtils.isPresent(
             "org.springframework.transaction.PlatformTransactionManager", Transactions.class.getClassLoader());
 
     private Transactions() {}
@@ -28,14 +28,14 @@ final class Transactions {
      * @param holdsLocks whether the committing thread is within a locked method
      * @param check checks the locks of those methods
      */
-    static void watch(Object bean, BooleanSupplier holdsLocks, Runnable check) {
+    public static void watch(Object bean, BooleanSupplier holdsLocks, Runnable check) {
         if (ARE_PRESENT) {
             Present.watch(bean, holdsLocks, check);
         }
     }
 
     /** Returns this thread's transaction, or null if there is none. */
-    static @Nullable Transaction current() {
+    public static @Nullable Transaction current() {
         return ARE_PRESENT ? Present.current() : null;
     }
 

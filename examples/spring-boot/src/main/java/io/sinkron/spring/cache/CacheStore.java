@@ -1,4 +1,4 @@
-package io.sinkron.spring;
+package io.sinkron.spring.cache;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -12,6 +12,7 @@ import io.sinkron.UnavailableException;
 import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
+import io.sinkron.spring.support.Futures;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;

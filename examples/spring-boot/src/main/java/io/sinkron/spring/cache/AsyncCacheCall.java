@@ -1,4 +1,4 @@
-package io.sinkron.spring;
+package io.sinkron.spring.cache;
 
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +27,7 @@ import reactor.core.scheduler.Schedulers;
  * reaches the caller when they have ended. Thread-safe.
  */
 @NullMarked
-final class AsyncCacheCall {
+public final class AsyncCacheCall {
     private static final boolean HAS_REACTOR =
             ClassUtils.isPresent("reactor.core.publisher.Mono", AsyncCacheCall.class.getClassLoader());
     private static final ThreadLocal<@Nullable AsyncCacheCall> CURRENT = new ThreadLocal<>();
@@ -40,7 +40,7 @@ final class AsyncCacheCall {
     }
 
     /** Returns the advisor, which must run outside of Spring's own for caches. */
-    static Advisor advisor(int order) {
+    public static Advisor advisor(int order) {
         CacheOperationSource operations = new AnnotationCacheOperationSource(false);
         StaticMethodMatcherPointcut pointcut = new StaticMethodMatcherPointcut() {
             @Override

@@ -1,4 +1,4 @@
-package io.sinkron.spring;
+package io.sinkron.spring.cache;
 
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package io.sinkron.spring;
+package io.sinkron.spring.cache;
 
 import io.sinkron.BadRequestException;
 import io.sinkron.Bytes;

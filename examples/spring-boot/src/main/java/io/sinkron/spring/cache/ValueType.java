@@ -1,4 +1,4 @@
-package io.sinkron.spring;
+package io.sinkron.spring.cache;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;

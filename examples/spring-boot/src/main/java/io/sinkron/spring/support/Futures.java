@@ -1,4 +1,4 @@
-package io.sinkron.spring;
+package io.sinkron.spring.support;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -8,15 +8,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Unwraps the failures of futures. */
 @NullMarked
-final class Futures {
+public final class Futures {
     private Futures() {}
 
-    static Throwable cause(Throwable failure) {
+    public static Throwable cause(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
     /** Waits for calls of the cluster, which end by their deadlines. An interrupt doesn't cancel an eviction. */
-    static <T extends @Nullable Object> T join(CompletableFuture<T> call) {
+    public static <T extends @Nullable Object> T join(CompletableFuture<T> call) {
         try {
             return call.join();
         } catch (CompletionException failed) {
@@ -28,7 +28,7 @@ final class Futures {
     }
 
     /** Replaces the failures whose cause is expected by a result. */
-    static <T extends @Nullable Object> CompletableFuture<T> unless(
+    public static <T extends @Nullable Object> CompletableFuture<T> unless(
             CompletableFuture<T> call, Predicate<Throwable> isExpected, T otherwise) {
         return call.exceptionallyCompose(failure -> isExpected.test(cause(failure))
                 ? CompletableFuture.completedFuture(otherwise)

@@ -1,7 +1,10 @@
-package io.sinkron.spring;
+package io.sinkron.spring.cache;
 
 import io.sinkron.Bytes;
 import io.sinkron.cache.CacheEntry;
+import io.sinkron.spring.support.Futures;
+import io.sinkron.spring.support.Transaction;
+import io.sinkron.spring.support.Transactions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

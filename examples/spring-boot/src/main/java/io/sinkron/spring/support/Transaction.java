@@ -1,4 +1,4 @@
-package io.sinkron.spring;
+package io.sinkron.spring.support;
 
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -16,7 +16,7 @@ import org.springframework.util.Assert;
  * locks are released. So a listener or the next holder finds no old entry. Used by the transaction's thread alone.
  */
 @NullMarked
-final class Transaction {
+public final class Transaction {
     private static final Logger LOG = LoggerFactory.getLogger(Transaction.class);
 
     private final long beganNanos = System.nanoTime();
@@ -31,7 +31,7 @@ final class Transaction {
     private volatile boolean hasEnded;
 
     /** A cache that the transaction has used. */
-    interface Participant {
+    public interface Participant {
         /** Drops the values that were loaded or put so far, because some of the transaction's work is undone. */
         void dropValues();
 
@@ -40,19 +40,17 @@ final class Transaction {
     }
 
     @SuppressWarnings("unchecked") // each owner has one class of participants
-    <P extends Participant> P participant(Object owner, Supplier<P> first) {
+    public <P extends Participant> P participant(Object owner, Supplier<P> first) {
         return (P) participants.computeIfAbsent(owner, absent -> first.get());
     }
 
-    void sendAfterCommit(Runnable send) {
-        Assert.state(
-                sends.size() < QueueSender.MAX_PER_TRANSACTION,
-                "A transaction can send at most " + QueueSender.MAX_PER_TRANSACTION + " messages; split it");
+    public void sendAfterCommit(Runnable send, int maxSends) {
+        Assert.state(sends.size() < maxSends, "A transaction can send at most " + maxSends + " messages; split it");
         sends.add(send);
     }
 
     /** Keeps a lock until the end. If its check throws, the transaction rolls back. */
-    void hold(Runnable check, Runnable release) {
+    public void hold(Runnable check, Runnable release) {
         checks.add(check);
         releases.add(release);
     }

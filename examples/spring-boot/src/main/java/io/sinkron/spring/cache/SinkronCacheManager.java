@@ -1,9 +1,11 @@
-package io.sinkron.spring;
+package io.sinkron.spring.cache;
 
 import io.sinkron.Bytes;
+import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.cache.CacheConfig;
-import io.sinkron.spring.SinkronProperties.CacheOptions;
+import io.sinkron.spring.support.Transactions;
+import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -11,6 +13,7 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
@@ -21,35 +24,39 @@ import org.springframework.cache.interceptor.SimpleCacheResolver;
 
 /** Opens a coherent cache for each name, with its options from the properties. Thread-safe. */
 @NullMarked
-final class SinkronCacheManager implements CacheManager {
+public final class SinkronCacheManager implements CacheManager {
     private final Sinkron node;
-    private final Codecs codecs;
-    private final CacheSettings settings;
+    private final Function<Type, Codec<Object>> codecs;
+    private final Function<String, CacheSetup> setups;
     private final boolean isRequired;
     private final @Nullable EvictionLog evictions;
     private final Map<String, SinkronCache> caches = new ConcurrentHashMap<>();
     private final List<Consumer<SinkronCache>> observers = new ArrayList<>();
 
-    SinkronCacheManager(Sinkron node, Codecs codecs, CacheSettings settings, boolean isRequired) {
+    /**
+     * @param codecs makes the JSON codec of a type
+     * @param setups returns the options of a cache by its name
+     * @param isRequired whether calls fail while the cluster is away, instead of going to their source
+     */
+    public SinkronCacheManager(
+            Sinkron node,
+            Function<Type, Codec<Object>> codecs,
+            Function<String, CacheSetup> setups,
+            boolean isRequired) {
         this.node = node;
         this.codecs = codecs;
-        this.settings = settings;
+        this.setups = setups;
         this.isRequired = isRequired;
         this.evictions = Transactions.ARE_PRESENT ? new EvictionLog(node) : null;
-        settings.names().forEach(name -> Property.set("caches." + name, name, this::open));
     }
 
     private synchronized SinkronCache open(String name) {
         SinkronCache cache = caches.get(name);
         if (cache == null) {
-            CacheConfig<String, Bytes> config =
-                    settings.config(name, node.cluster().status().level());
-            CacheValues values = new CacheValues(
-                    name,
-                    settings.<Class<?>>option(name, CacheOptions::type),
-                    settings.option(name, CacheOptions::values) == SinkronProperties.Values.LOCAL,
-                    config.maxBytes() / 2,
-                    codecs);
+            CacheSetup setup = setups.apply(name);
+            CacheConfig<String, Bytes> config = setup.config();
+            CacheValues values =
+                    new CacheValues(name, setup.type(), setup.areValuesLocal(), config.maxBytes() / 2, codecs);
             cache = new SinkronCache(
                     new CacheStore(node, node.cache(config), values, evictions, isRequired), node.locks());
             caches.put(name, cache);
@@ -67,7 +74,7 @@ final class SinkronCacheManager implements CacheManager {
     }
 
     /** Makes the aspect give each call of an annotated method its own view of this manager's caches. */
-    void serve(CacheAspectSupport aspect) {
+    public void serve(CacheAspectSupport aspect) {
         CacheResolver own = aspect.getCacheResolver();
         CacheResolver resolver = own != null ? own : new SimpleCacheResolver(this);
         aspect.setCacheResolver(call -> {

@@ -1,4 +1,4 @@
-package io.sinkron.spring;
+package io.sinkron.spring.cache;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
@@ -8,9 +8,14 @@ import org.jspecify.annotations.NullMarked;
 
 /** Spring's meters of one cache, with the tags that Spring Boot gives those of other caches. */
 @NullMarked
-final class CacheMeters extends CacheMeterBinder<SinkronCache> {
-    CacheMeters(SinkronCache cache) {
+public final class CacheMeters extends CacheMeterBinder<SinkronCache> {
+    private CacheMeters(SinkronCache cache) {
         super(cache, cache.getName(), Tags.of("cache.manager", "cacheManager", "name", cache.getName()));
+    }
+
+    /** Registers the meters of each cache of a manager, also of those that open later. */
+    public static void bind(SinkronCacheManager manager, MeterRegistry registry) {
+        manager.observe(cache -> new CacheMeters(cache).bindTo(registry));
     }
 
     private long read(ToLongFunction<SinkronCache> number) {

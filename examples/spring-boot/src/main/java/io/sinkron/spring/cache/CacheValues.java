@@ -1,4 +1,4 @@
-package io.sinkron.spring;
+package io.sinkron.spring.cache;
 
 import io.sinkron.Bytes;
 import io.sinkron.Codec;
@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,7 +37,7 @@ final class CacheValues {
     private final String cache;
     private final @Nullable Class<?> configured;
     private final boolean areLocal;
-    private final Codecs codecs;
+    private final Function<Type, Codec<Object>> codecs;
     private final AtomicLong maxBytes;
     private final Map<MethodClassKey, ValueType> methodTypes = new ConcurrentHashMap<>();
     private final Map<Type, Integer> fingerprints = new ConcurrentHashMap<>();
@@ -55,7 +56,12 @@ final class CacheValues {
      * @param areLocal whether no value is shared
      * @param maxBytes the longest stored form
      */
-    CacheValues(String cache, @Nullable Class<?> configured, boolean areLocal, long maxBytes, Codecs codecs) {
+    CacheValues(
+            String cache,
+            @Nullable Class<?> configured,
+            boolean areLocal,
+            long maxBytes,
+            Function<Type, Codec<Object>> codecs) {
         this.cache = cache;
         this.configured = configured;
         this.areLocal = areLocal;
@@ -190,7 +196,7 @@ final class CacheValues {
     }
 
     private Codec<Object> codec(Type type) {
-        return known.computeIfAbsent(type, codecs::json);
+        return known.computeIfAbsent(type, codecs);
     }
 
     /** Covers the fields, so that a release with another field doesn't read an entry that lacks it. */

@@ -1,0 +1,220 @@
+package io.sinkron.spring.cache;
+
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.AnnotatedBeanDefinition;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.autoconfigure.condition.ConditionEvaluationReport;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.cache.CacheManager;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.ConfigurationClassPostProcessor;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.env.AbstractEnvironment;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.io.ResourceLoader;
+import org.springframework.util.ClassUtils;
+
+/**
+ * The cache provider that Spring Boot would choose for an application, such as Caffeine or Redis.
+ *
+ * <p>Spring Boot skips its cache configuration when it sees Sinkron's manager. This class reads that configuration into
+ * a registry of its own, which creates no bean. So the starter needs no copy of Spring Boot's rules, and names none of
+ * the classes that differ between its lines.
+ */
+@NullMarked
+final class BootProvider {
+    static final String TYPE = "spring.cache.type";
+
+    private static final List<String> PACKAGES =
+            List.of("org.springframework.boot.autoconfigure.cache.", "org.springframework.boot.cache.autoconfigure.");
+
+    /** The providers whose entries all instances of an application see. */
+    private static final Set<String> SHARED = Set.of("redis", "hazelcast", "couchbase", "infinispan");
+
+    private final ConfigurableListableBeanFactory application;
+    private final DefaultListableBeanFactory definitions;
+    private final String bootPackage;
+    private final String manager;
+    private final Class<?> configuration;
+
+    private BootProvider(
+            ConfigurableListableBeanFactory application,
+            DefaultListableBeanFactory definitions,
+            String bootPackage,
+            String manager) {
+        this.application = application;
+        this.definitions = definitions;
+        this.bootPackage = bootPackage;
+        this.manager = manager;
+        this.configuration = load(declarer(definitions, manager));
+    }
+
+    /**
+     * Returns the provider, or nothing if the application doesn't use Spring Boot's cache configuration. The
+     * application must define no cache manager at this moment.
+     */
+    static Optional<BootProvider> find(ConfigurableApplicationContext context) {
+        // The report lacks a configuration that the application has excluded, or has never imported.
+        Set<String> considered = ConditionEvaluationReport.get(context.getBeanFactory())
+                .getConditionAndOutcomesBySource()
+                .keySet();
+        return PACKAGES.stream()
+                .filter(bootPackage -> considered.contains(bootPackage + "CacheAutoConfiguration"))
+                .findFirst()
+                .flatMap(bootPackage -> read(context, bootPackage));
+    }
+
+    private static Optional<BootProvider> read(ConfigurableApplicationContext context, String bootPackage) {
+        ConfigurableListableBeanFactory application = context.getBeanFactory();
+        ClassLoader loader = Objects.requireNonNull(application.getBeanClassLoader());
+        DefaultListableBeanFactory definitions = new DefaultListableBeanFactory(application);
+        definitions.setBeanClassLoader(loader);
+        String root = bootPackage + "CacheAutoConfiguration";
+        definitions.registerBeanDefinition(root, new RootBeanDefinition(ClassUtils.resolveClassName(root, loader)));
+        ConfigurationClassPostProcessor reader = new ConfigurationClassPostProcessor();
+        reader.setEnvironment(withoutType(context.getEnvironment()));
+        reader.setResourceLoader(context);
+        reader.setBeanClassLoader(loader);
+        reader.processConfigBeanDefinitions(definitions);
+        return Stream.of(definitions.getBeanNamesForType(CacheManager.class, true, false))
+                .findFirst()
+                .map(manager -> new BootProvider(application, definitions, bootPackage, manager));
+    }
+
+    /** Spring Boot doesn't know the type {@code sinkron}, and would choose no provider beside it. */
+    private static ConfigurableEnvironment withoutType(ConfigurableEnvironment environment) {
+        ConfigurableEnvironment copy = new AbstractEnvironment() {};
+        copy.getPropertySources().addFirst(new MapPropertySource("sinkronCacheType", Map.of(TYPE, "")));
+        environment.getPropertySources().stream()
+                .filter(source -> !ConfigurationPropertySources.isAttachedConfigurationPropertySource(source))
+                .forEach(copy.getPropertySources()::addLast);
+        ConfigurationPropertySources.attach(copy);
+        return copy;
+    }
+
+    /** Returns the provider's value of {@code spring.cache.type}. */
+    String name() {
+        return configuration.getSimpleName().replace("CacheConfiguration", "").toLowerCase(Locale.ROOT);
+    }
+
+    boolean isShared() {
+        return SHARED.contains(name());
+    }
+
+    /** Returns the names of the application's beans that the provider's caches would be made from. */
+    List<String> settingBeans() {
+        List<String> names = new ArrayList<>();
+        for (ResolvableType parameter : parameters()) {
+            if (parameter.toClass() == ObjectProvider.class || Iterable.class.isAssignableFrom(parameter.toClass())) {
+                names.addAll(beans(parameter.getGeneric()));
+            } else if (!isShared()) {
+                names.addAll(beans(parameter));
+            }
+        }
+        Class<?> customizer = load(bootPackage + "CacheManagerCustomizer");
+        Class<?> managerClass = Objects.requireNonNull(definitions.getType(manager, false));
+        for (String name : beans(ResolvableType.forRawClass(customizer))) {
+            if (typeOf(name).as(customizer).getGeneric().toClass().isAssignableFrom(managerClass)) {
+                names.add(name);
+            }
+        }
+        return names.stream().filter(name -> !isOfBoot(name)).distinct().toList();
+    }
+
+    /**
+     * Returns the names of the beans that connect a shared provider to its servers. Spring Boot makes a connection to
+     * Redis for its class path alone, so that one is left out.
+     */
+    List<String> connectionBeans() {
+        return parameters().stream()
+                .filter(parameter -> isShared() && parameter.toClass() != ObjectProvider.class)
+                .flatMap(parameter -> beans(parameter).stream())
+                .filter(name -> !(name().equals("redis") && isOfBoot(name)))
+                .distinct()
+                .toList();
+    }
+
+    /** Returns what the provider's bean methods ask for, without the arguments that every application has. */
+    private List<ResolvableType> parameters() {
+        List<ResolvableType> parameters = new ArrayList<>();
+        for (Method method : configuration.getDeclaredMethods()) {
+            boolean isUsed = definitions.containsBeanDefinition(method.getName());
+            for (int i = 0; isUsed && i < method.getParameterCount(); i++) {
+                Class<?> type = method.getParameterTypes()[i];
+                if (type != ResourceLoader.class && !type.getName().startsWith(bootPackage)) {
+                    parameters.add(ResolvableType.forMethodParameter(method, i));
+                }
+            }
+        }
+        return parameters;
+    }
+
+    private List<String> beans(ResolvableType type) {
+        return List.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(application, type, true, false));
+    }
+
+    private ResolvableType typeOf(String bean) {
+        return application.containsBeanDefinition(bean)
+                ? application.getMergedBeanDefinition(bean).getResolvableType()
+                : ResolvableType.forClass(application.getType(bean, false));
+    }
+
+    private boolean isOfBoot(String bean) {
+        return declarer(application, bean).startsWith("org.springframework.boot.");
+    }
+
+    /** Returns the name of the class whose {@code @Bean} method makes a bean; empty for any other bean. */
+    static String declarer(ConfigurableListableBeanFactory beans, String bean) {
+        return beans.containsBeanDefinition(bean)
+                        && beans.getBeanDefinition(bean) instanceof AnnotatedBeanDefinition definition
+                        && definition.getFactoryMethodMetadata() != null
+                ? definition.getFactoryMethodMetadata().getDeclaringClassName()
+                : "";
+    }
+
+    private Class<?> load(String name) {
+        return ClassUtils.resolveClassName(name, application.getBeanClassLoader());
+    }
+
+    /** Gives the application all beans that it would have without the starter. */
+    void install(BeanDefinitionRegistry registry) {
+        for (String name : definitions.getBeanDefinitionNames()) {
+            if (!registry.containsBeanDefinition(name)) {
+                registry.registerBeanDefinition(name, definitions.getBeanDefinition(name));
+            }
+        }
+    }
+
+    /**
+     * Gives the application the provider's other beans, such as the JCache manager. Each is created only if something
+     * asks for it. The post-processor that makes JPA wait for the cache manager is left out, because the node's own
+     * configuration may come from the database.
+     */
+    void installBesideSinkron(BeanDefinitionRegistry registry) {
+        List<String> processors = List.of(definitions.getBeanNamesForType(BeanFactoryPostProcessor.class, true, false));
+        for (String name : definitions.getBeanDefinitionNames()) {
+            if (!registry.containsBeanDefinition(name) && !name.equals(manager) && !processors.contains(name)) {
+                BeanDefinition definition = definitions.getBeanDefinition(name);
+                definition.setLazyInit(true);
+                registry.registerBeanDefinition(name, definition);
+            }
+        }
+    }
+}

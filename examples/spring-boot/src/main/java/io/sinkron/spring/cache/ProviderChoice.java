@@ -1,0 +1,195 @@
+package io.sinkron.spring.cache;
+
+import io.sinkron.Sinkron;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
+import org.springframework.boot.context.properties.bind.AbstractBindHandler;
+import org.springframework.boot.context.properties.bind.BindContext;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/**
+ * Decides whether Sinkron or Spring Boot's own provider serves the application's caches, once all bean definitions are
+ * known. Spring Boot's provider stays if the application has configured it, and nothing asks for Sinkron's caches.
+ */
+@NullMarked
+public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor {
+    private static final Logger LOG = LoggerFactory.getLogger(ProviderChoice.class);
+    private static final String MANAGER = "cacheManager";
+    private static final String REDIS = "spring.data.redis.";
+
+    /** Sinkron's caches read these properties of other providers, so they don't speak for either side. */
+    private static final Set<String> READ_BY_SINKRON =
+            Set.of(letters("spring.cache.caffeine.spec"), letters("spring.cache.redis.time-to-live"));
+
+    private final ConfigurableApplicationContext context;
+    private final Class<?> starter;
+    private final Class<?> customizer;
+    private final List<String> ownBeans;
+    private @Nullable Replaced replaced;
+
+    /** The provider whose place Sinkron takes, and its properties and beans that have no effect on Sinkron's caches. */
+    private record Replaced(String name, boolean isShared, List<String> settings) {}
+
+    /**
+     * @param starter the configuration class that makes the node from the properties
+     * @param customizer the type of the beans that change the node's builder
+     * @param ownBeans the beans that are of no use without Sinkron's cache manager
+     */
+    public ProviderChoice(
+            ConfigurableApplicationContext context, Class<?> starter, Class<?> customizer, List<String> ownBeans) {
+        this.context = context;
+        this.starter = starter;
+        this.customizer = customizer;
+        this.ownBeans = ownBeans;
+    }
+
+    @Override
+    public void postProcessBeanDefinitionRegistry(BeanDefinitionRegistry registry) {
+        if (!BootProvider.declarer(context.getBeanFactory(), MANAGER).startsWith(starter.getName())) {
+            return;
+        }
+        BeanDefinition own = registry.getBeanDefinition(MANAGER);
+        registry.removeBeanDefinition(MANAGER);
+        Optional<BootProvider> found = BootProvider.find(context);
+        if (found.isPresent()) {
+            BootProvider provider = found.get();
+            List<String> settings = settings(provider);
+            List<String> reasons = new ArrayList<>(settings);
+            reasons.addAll(connection(provider));
+            if (!reasons.isEmpty() && !isSinkronWanted()) {
+                LOG.info(
+                        "Spring's caches stay with the provider '{}', which the application has configured: {}. For"
+                                + " Sinkron's caches, set spring.cache.type=sinkron",
+                        provider.name(),
+                        String.join(", ", reasons));
+                ownBeans.forEach(registry::removeBeanDefinition);
+                provider.install(registry);
+                return;
+            }
+            replaced = new Replaced(provider.name(), provider.isShared(), settings);
+            provider.installBesideSinkron(registry);
+        }
+        registry.registerBeanDefinition(MANAGER, own);
+    }
+
+    private boolean isSinkronWanted() {
+        ConfigurableListableBeanFactory beans = context.getBeanFactory();
+        return context.getEnvironment().containsProperty(BootProvider.TYPE)
+                || !properties("sinkron.cache").isEmpty()
+                || hasValue("sinkron.members")
+                || hasValue("sinkron.servers")
+                || Stream.of(Sinkron.class, customizer)
+                        .flatMap(type -> Stream.of(
+                                BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, type, true, false)))
+                        .anyMatch(name -> !BootProvider.declarer(beans, name).equals(starter.getName()));
+    }
+
+    private List<String> settings(BootProvider provider) {
+        List<String> settings = new ArrayList<>(properties("spring.cache." + provider.name()));
+        settings.removeIf(name -> READ_BY_SINKRON.contains(letters(name)));
+        provider.settingBeans().forEach(bean -> settings.add("the bean " + bean));
+        return settings;
+    }
+
+    /** An address that only repeats Spring Boot's default says no more about Redis than the class path does. */
+    private List<String> connection(BootProvider provider) {
+        List<String> reasons = new ArrayList<>();
+        provider.connectionBeans().forEach(bean -> reasons.add("the bean " + bean));
+        if (provider.name().equals("redis")) {
+            Stream.of("url", "host", "port", "sentinel.nodes", "cluster.nodes", "masterreplica.nodes")
+                    .map(option -> REDIS + option)
+                    .filter(name -> hasValue(name, "localhost", "127.0.0.1", "6379"))
+                    .forEach(reasons::add);
+        }
+        return reasons;
+    }
+
+    private boolean hasValue(String property, String... defaults) {
+        return Binder.get(context.getEnvironment())
+                .bind(property, Bindable.listOf(String.class))
+                .orElse(List.of())
+                .stream()
+                .anyMatch(value -> !value.isBlank() && !List.of(defaults).contains(value));
+    }
+
+    /** Returns the names of the properties with a prefix, in any spelling that Spring Boot accepts. */
+    private Set<String> properties(String prefix) {
+        Set<String> names = new TreeSet<>();
+        for (ConfigurationPropertySource source : ConfigurationPropertySources.get(context.getEnvironment())) {
+            if (source instanceof IterableConfigurationPropertySource listed) {
+                listed.stream()
+                        .map(ConfigurationPropertyName::toString)
+                        .filter(name -> letters(name).startsWith(letters(prefix)))
+                        .forEach(names::add);
+            }
+        }
+        return names;
+    }
+
+    private static String letters(String property) {
+        return property.replace(".", "").replace("-", "").toLowerCase(Locale.ROOT);
+    }
+
+    /**
+     * Logs the one line that tells which provider Sinkron's caches replace.
+     *
+     * @param isAlone whether the node is a cluster of its own
+     */
+    public void report(boolean isAlone) {
+        if (replaced == null) {
+            LOG.info("Sinkron provides Spring's caches. Spring Boot would have chosen no provider");
+            return;
+        }
+        List<String> losses = new ArrayList<>();
+        if (replaced.isShared() && isAlone) {
+            losses.add(
+                    " Its entries were shared, but this node has no cluster, so each instance has caches of its own.");
+        }
+        if (!replaced.settings().isEmpty()) {
+            losses.add(
+                    " These settings don't apply to Sinkron's caches: " + String.join(", ", replaced.settings()) + ".");
+        }
+        String line = "Sinkron provides Spring's caches instead of the provider '" + replaced.name()
+                + "', which Spring Boot would have chosen." + String.join("", losses)
+                + " To keep that provider, set spring.cache.type=" + replaced.name();
+        if (losses.isEmpty()) {
+            LOG.info("{}", line);
+        } else {
+            LOG.warn("{}", line);
+        }
+    }
+
+    /** Returns a handler that lets Spring Boot bind its cache properties beside {@code spring.cache.type=sinkron}. */
+    public static BindHandler ignoringType(BindHandler handler) {
+        ConfigurationPropertyName type = ConfigurationPropertyName.of(BootProvider.TYPE);
+        return new AbstractBindHandler(handler) {
+            @Override
+            public @Nullable Object onFailure(
+                    ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
+                    throws Exception {
+                return name.equals(type) ? null : super.onFailure(name, target, context, error);
+            }
+        };
+    }
+}
