@@ -373,6 +373,9 @@ public final class CacheConfig<K, V> {
          * were put</em>, and refuses no write for that. An entry counts with its key, its value and about 220 bytes.
          * By default there is no bound. Needs feature level 3.
          *
+         * <p>Entries that members or clients read stay longer than others. An entry that alone exceeds the bound is
+         * evicted as it is written: the write succeeds, the key is absent afterwards, and all other entries stay.
+         *
          * <p>The cluster keeps the bound until a node opens the cache with another one, or the cache is destroyed. A
          * node that doesn't set this option leaves it as it is.
          *

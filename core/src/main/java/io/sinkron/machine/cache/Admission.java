@@ -47,8 +47,8 @@ final class Admission {
     private long budgetBytes;
     private boolean isSurveyWanted;
 
-    /** Whether eviction will make room for loaded values if there is none. */
-    private boolean mayLoadsWait;
+    /** The bytes of loaded values that eviction leaves. If this is 0, it makes no room, and loads don't wait for any. */
+    private long targetBytes;
 
     private static final class Account {
         final Map<Line, Long> unsaved = new LinkedHashMap<>();
@@ -92,7 +92,7 @@ final class Admission {
     /** Takes the result of the survey. */
     void surveyed(MemoryRoom room) {
         budgetBytes = room.maxBytes();
-        mayLoadsWait = room.isMakingRoomForLoads();
+        targetBytes = room.targetBytes();
         keeping = room.keepingCaches();
         surveyed(loads, room.forLoads());
         Map<String, Long> rooms = room.forBoundedCaches();
@@ -144,7 +144,7 @@ final class Admission {
             return null;
         }
         boolean isLoad = isLoadClaim(request) || CacheKeys.isLoaded(request.key(), value(call));
-        if (isLoad && mayLoadsWait && !hasRoom(loads, bytes(loads, call)) && !keeps(request)) {
+        if (isLoad && targetBytes > 0 && !hasRoom(loads, bytes(loads, call)) && !keeps(request)) {
             return loads;
         }
         return call.run == null ? boundOf(request.key()) : null;
@@ -216,11 +216,12 @@ final class Admission {
         boolean isLoaded = !written.deleted() && CacheKeys.isLoaded(request.key(), written.value());
         boolean grows =
                 current.deleted() || written.value().size() > current.value().size();
-        return (isLoadClaim(request) || (isLoaded && grows))
-                        && !hasRoom(loads, StoredKey.bytes(request.key(), written))
-                        && !keeps(request)
-                ? budgetBytes
-                : 0;
+        if (!isLoadClaim(request) && !(isLoaded && grows)) {
+            return 0;
+        }
+        long bytes = StoredKey.bytes(request.key(), written);
+        // A value above the target would drive out all other loaded values, and then be evicted itself.
+        return (bytes > targetBytes || !hasRoom(loads, bytes)) && !keeps(request) ? budgetBytes : 0;
     }
 
     /** Counts the value that a request has written to its line. */
@@ -310,7 +311,7 @@ final class Admission {
     }
 
     private void admit(Account account, Consumer<PendingCall> admitted) {
-        boolean isStalled = context.now - account.stalledAt >= 0 || (account == loads && !mayLoadsWait);
+        boolean isStalled = context.now - account.stalledAt >= 0 || (account == loads && targetBytes == 0);
         boolean hasProgressed = false;
         for (PendingCall call = account.waiting.first(); call != null; call = account.waiting.first()) {
             boolean fits = hasRoom(account, bytes(account, call));

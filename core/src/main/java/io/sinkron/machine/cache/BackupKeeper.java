@@ -2,6 +2,7 @@ package io.sinkron.machine.cache;
 
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
+import io.sinkron.common.HeapSize;
 import io.sinkron.machine.cache.CacheMessage.Backup;
 import io.sinkron.machine.cache.CacheMessage.BackupAck;
 import io.sinkron.machine.cache.CacheMessage.BackupQuery;
@@ -23,11 +24,15 @@ import java.util.Map;
  *
  * <p>They are stored in the last epoch in which this node knew the writer as a member. If main memory was read in a
  * later epoch, then a view without this node was active in between, and the writer had another backup holder since. So
- * if a fence refuses the value, the value is outdated. Machine only.
+ * if a fence refuses the value, the value is outdated.
+ *
+ * <p>The backups take at most as many bytes as this node's own lines may. A backup beyond that counts as a lost message:
+ * its writer gets no answer, and saves the value in main memory instead. Machine only.
  */
 final class BackupKeeper {
     private final Context context;
     private final Map<Slot, Held> held = new LinkedHashMap<>();
+    private long bytes;
     private int recovering;
     private boolean isSweeping;
 
@@ -64,11 +69,20 @@ final class BackupKeeper {
         if (backup.value().version() <= settled) {
             return;
         }
-        Held slot = held.computeIfAbsent(new Slot(backup.key(), writer), s -> new Held());
+        Slot place = new Slot(backup.key(), writer);
+        Held slot = held.containsKey(place) ? held.get(place) : new Held();
         if (slot.isRecovering) {
             return;
         }
         if (slot.value == null || slot.value.version() <= backup.value().version()) {
+            long before = slot.value == null ? 0 : bytes(place, slot.value);
+            long after = bytes(place, backup.value());
+            // One value always has room, however large it is.
+            if (after > before && bytes > before && bytes - before + after > context.options.maxBytes()) {
+                return;
+            }
+            bytes += after - before;
+            held.put(place, slot);
             slot.value = backup.value();
             slot.epoch = context.epoch();
             slot.incarnation = context.view.member(writer).orElseThrow().incarnation();
@@ -78,6 +92,15 @@ final class BackupKeeper {
                 writer,
                 new BackupAck(context.epoch(), backup.key(), backup.value().version()));
         sweepLater();
+    }
+
+    private static long bytes(Slot slot, MemoryValue value) {
+        return HeapSize.ENTRY + 2 * HeapSize.OBJECT + HeapSize.of(slot.key()) + value.heapBytes();
+    }
+
+    private void drop(Slot slot) {
+        Held dropped = held.remove(slot);
+        bytes -= dropped == null ? 0 : bytes(slot, dropped.value);
     }
 
     /** Takes no more backups up to a version. Returns whether none is held any more. */
@@ -104,7 +127,7 @@ final class BackupKeeper {
         Held known = held.get(slot);
         // planted: cache-03
         if (known != null && !known.isRecovering && known.value.version() <= release.version()) {
-            held.remove(slot);
+            drop(slot);
         }
     }
 
@@ -140,7 +163,7 @@ final class BackupKeeper {
 
     /** Drops a value that main memory has stored or refused as outdated. */
     void recovered(MemoryUse.Recover use, MemoryAnswer answer) {
-        held.remove(new Slot(use.key(), use.writer()));
+        drop(new Slot(use.key(), use.writer()));
         recovering--;
     }
 

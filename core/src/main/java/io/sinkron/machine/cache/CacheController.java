@@ -72,6 +72,7 @@ final class CacheController {
     private final LineRequests requests;
     private final Evictor evictor;
     private final Holds holds;
+    private final OversizedValues oversized;
     /** Calls that wait for the lease. */
     private final PendingCall.Queue unserved = new PendingCall.Queue();
     /** Whether all calls are being ended, so that no other one may begin. */
@@ -88,6 +89,7 @@ final class CacheController {
         this.requests = new LineRequests(context, dirty, capacity, calls, loans::settled);
         this.evictor = new Evictor(context, lines, dirty, capacity, requests);
         this.holds = new Holds(context, lines, this::snoop, this::computingOver);
+        this.oversized = new OversizedValues(lines);
     }
 
     /** Takes a new read or write. */
@@ -197,7 +199,7 @@ final class CacheController {
         if (admission.delays(call)) {
             return;
         }
-        WriteRules.Outcome outcome = outcome(line, decided(line, call));
+        WriteRules.Outcome outcome = outcome(line, decided(line, call), call.guard);
         if (outcome.asked() != null) {
             compute(line, call, outcome.asked());
             return;
@@ -283,7 +285,7 @@ final class CacheController {
         holds.answer(line);
     }
 
-    private WriteRules.Outcome outcome(Line line, CacheRequest request) {
+    private WriteRules.Outcome outcome(Line line, CacheRequest request, Bytes guard) {
         long next = context.versions.next(line.key, line.value);
         long nowMillis = context.clusterMillis();
         if (request instanceof CacheRequest.Evict evict) {
@@ -293,9 +295,9 @@ final class CacheController {
                 ? WriteRules.perform(
                         request, line.value, next, nowMillis, CacheOptions.REMEMBER_MILLIS, context.maxHashLists())
                 : ClaimRules.perform(request, line.value, line.state.outside(), next, nowMillis);
+        outcome = oversized.evicted(line.key, guard, outcome);
         long noRoomAt = outcome.written() == null ? 0 : admission.refusal(request, line.value, outcome.written());
         if (noRoomAt > 0) {
-
             return new WriteRules.Outcome(new Refusal.StateFull(context.fullAt > 0 ? context.fullAt : noRoomAt), null);
         }
         return context.fullAt > 0 ? WriteRules.whenFull(request, line.value, outcome, context.fullAt) : outcome;

@@ -13,7 +13,8 @@ import java.util.function.Consumer;
  *
  * @param maxEntries the most lines in the table, including those being loaded or evicted; 1 to 2^30
  * @param maxBytes the most bytes of keys and values in the table; exceeded by at most one value, and by dirty lines
- *     being evicted; 64 KiB at least
+ *     being evicted; 64 KiB at least. The snoop filter and the loans to clients may each take a quarter as much, and
+ *     the backups of other nodes' writes as much again
  * @param maxEvictingPercent the part of {@code maxEntries} that may be dirty lines being evicted; beyond that, new
  *     misses wait; 1 to 100
  * @param maxFilterEntries the number of lines for which this node, as their home, remembers the possible holders.
@@ -130,6 +131,11 @@ public record CacheOptions(
     /** Returns these options with another time for which a line stays here for a function. */
     public CacheOptions withMaxCompute(long nanos) {
         return changed(draft -> draft.maxComputeNanos = nanos);
+    }
+
+    /** Returns the most heap that the snoop filter takes beside the table: a quarter of the table's bytes. */
+    long maxFilterBytes() {
+        return maxBytes / 4;
     }
 
     /** Returns how many dirty lines may be evicted at the same time. */

@@ -100,7 +100,7 @@ final class HomeController implements Auditor.Home {
     HomeController(Context context, LineTable copies) {
         this.context = context;
         this.copies = copies;
-        this.filter = new SnoopFilter(context.options.maxFilterEntries());
+        this.filter = new SnoopFilter(context.options.maxFilterEntries(), context.options.maxFilterBytes());
         this.gathered = new GatheredStores(context);
         this.auditor = new Auditor(context, copies, this);
     }

@@ -106,6 +106,11 @@ public final class LineTable {
         public Bytes generation() {
             return present.value();
         }
+
+        /** Whether this node has lost its copy of the entry, so that a reader must find the line anew. */
+        public boolean hasLeft() {
+            return entry.published().state() == LineState.I;
+        }
     }
 
     /** Finds an entry and its cache's generation line; null if one of them isn't here. */
@@ -391,7 +396,8 @@ public final class LineTable {
         unnamed.add(named.remove(region));
     }
 
-    int size() {
+    /** Returns the number of lines. */
+    public int size() {
         return lines.size();
     }
 

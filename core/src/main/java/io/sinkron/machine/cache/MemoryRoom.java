@@ -38,8 +38,10 @@ final class MemoryRoom {
      * Bytes of a cache that must leave.
      *
      * @param onlyLoaded whether entries that were put stay
+     * @param bytes with the margin by which an eviction goes below its mark
+     * @param leastBytes without that margin
      */
-    record Excess(CacheUse cache, boolean onlyLoaded, long bytes) {}
+    record Excess(CacheUse cache, boolean onlyLoaded, long bytes, long leastBytes) {}
 
     /** @param budgetBytes counts for a store without a limit of its own, as if that had loaded values only */
     MemoryRoom(MemoryUsage usage, long budgetBytes) {
@@ -72,9 +74,9 @@ final class MemoryRoom {
         return limitBytes - loadedBytes - usage.dead().bytes();
     }
 
-    /** Whether loaded values have a part of the store, so that eviction makes room for new ones. */
-    boolean isMakingRoomForLoads() {
-        return targetBytes > 0;
+    /** Returns the bytes of loaded values that eviction leaves; 0 if it makes no room for new ones. */
+    long targetBytes() {
+        return targetBytes;
     }
 
     /** Returns the bytes that may still come into each bounded cache before its writes wait for eviction. */
@@ -135,8 +137,9 @@ final class MemoryRoom {
         long mark = onlyLoaded ? targetBytes : cache.maxStoredBytes();
         long over = (onlyLoaded ? loadedBytes : cache.bytes()) - mark;
         long most = onlyLoaded ? evictableBytes(cache) : cache.bytes();
+        long margin = Math.min(mark / 16, 4 * MEBIBYTE);
         return over <= 0 || most == 0
                 ? Optional.empty()
-                : Optional.of(new Excess(cache, onlyLoaded, Math.min(most, over + Math.min(mark / 16, 4 * MEBIBYTE))));
+                : Optional.of(new Excess(cache, onlyLoaded, Math.min(most, over + margin), Math.min(most, over)));
     }
 }

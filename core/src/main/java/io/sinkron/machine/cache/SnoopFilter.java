@@ -4,6 +4,7 @@ import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.View;
+import io.sinkron.common.HeapSize;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -15,8 +16,8 @@ import java.util.TreeSet;
 
 /**
  * The possible holders of the lines that a home has granted, so that it snoops only those nodes and not all (AMD's
- * probe filter; a directory that may forget). Bounded: the line with the oldest transaction is forgotten first, and a
- * missing line is {@link Holders#UNKNOWN}. No copy is ever invalidated to make room, and nodes don't report when a
+ * probe filter; a directory that may forget). It is bounded in lines and in bytes. The line with the oldest transaction
+ * is forgotten first, and a missing line is {@link Holders#UNKNOWN}. No copy is ever invalidated to make room, and nodes don't report when a
  * clean copy leaves.
  *
  * <p>A line's entry is removed when its transaction starts, and added again when the requester has accepted the grant.
@@ -27,17 +28,38 @@ import java.util.TreeSet;
  * active here. Then this home made every grant of the line in the meantime. Machine only.
  */
 class SnoopFilter {
-    private final int maxEntries;
-    private final Map<Bytes, Holders> entries = new LinkedHashMap<>();
+    /** The heap of an empty set of sharers, with the objects that wrap it. */
+    private static final int SHARERS_BYTES = 3 * HeapSize.OBJECT;
 
-    SnoopFilter(int maxEntries) {
+    private final int maxEntries;
+    private final long maxBytes;
+    private final Map<Bytes, Holders> entries = new LinkedHashMap<>();
+    private long bytes;
+
+    SnoopFilter(int maxEntries, long maxBytes) {
         this.maxEntries = maxEntries;
+        this.maxBytes = maxBytes;
+    }
+
+    private static long bytes(Bytes key, Holders holders) {
+        long ofHolders = holders instanceof Holders.Sharers sharers
+                ? SHARERS_BYTES + (long) HeapSize.OBJECT * sharers.nodes().size()
+                : 0;
+        return HeapSize.ENTRY + HeapSize.of(key) + HeapSize.OBJECT + ofHolders;
     }
 
     /** Removes and returns the entry of a line whose transaction starts. */
     Holders take(Bytes key) {
+        return remove(key);
+    }
+
+    private Holders remove(Bytes key) {
         Holders known = entries.remove(key);
-        return known == null ? Holders.UNKNOWN : known;
+        if (known == null) {
+            return Holders.UNKNOWN;
+        }
+        bytes -= bytes(key, known);
+        return known;
     }
 
     /** Returns the entry of a line between transactions. */
@@ -63,10 +85,23 @@ class SnoopFilter {
         if (maxEntries == 0 || holders instanceof Holders.Unknown) {
             return;
         }
-        if (entries.size() == maxEntries) {
-            entries.remove(entries.keySet().iterator().next());
-        }
+        remove(key);
         entries.put(key, holders);
+        bytes += bytes(key, holders);
+        forgetBeyondLimits();
+    }
+
+    private void forgetBeyondLimits() {
+        while (entries.size() > maxEntries || bytes > maxBytes) {
+            remove(entries.keySet().iterator().next());
+        }
+    }
+
+    /** Counts the bytes anew after a change of many entries. */
+    private void recount() {
+        bytes = 0;
+        entries.forEach((key, holders) -> bytes += bytes(key, holders));
+        forgetBeyondLimits();
     }
 
     /** Returns the number of known lines. */
@@ -85,11 +120,13 @@ class SnoopFilter {
         } else {
             entries.clear();
         }
+        recount();
     }
 
     /** Takes an active view: drops the lines that have another home now. */
     void viewActive(Context context) {
         entries.keySet().removeIf(key -> !context.placement.home(key).equals(context.self));
+        recount();
     }
 
     /**

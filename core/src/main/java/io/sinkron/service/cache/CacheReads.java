@@ -30,7 +30,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -67,7 +66,7 @@ final class CacheReads<K, V> {
                 && parts.config().values().isImmutable()
                 && parts.config().maxIdle().isZero();
         this.isNamed = !parts.config().name().isEmpty();
-        this.found = areShared && isNamed ? new ConcurrentHashMap<>() : null;
+        this.found = areShared && isNamed ? parts.lines().found().open() : null;
     }
 
     /** The key's entry if this node has it and has decoded it before, the same object for all readers; null otherwise. */
@@ -125,10 +124,14 @@ final class CacheReads<K, V> {
     }
 
     private void remember(K key, Found lines) {
-        if (found.size() >= parts.config().maxEntries()) {
-            found.clear(); // most of them are of lines that have left
+        parts.lines().found().put(found, key, lines);
+    }
+
+    /** Frees the keys that were read, because the cache is closed. */
+    void close() {
+        if (found != null) {
+            parts.lines().found().close(found);
         }
-        found.put(key, lines);
     }
 
     /**

@@ -42,6 +42,7 @@ public final class LineCalls {
     private final Callbacks callbacks;
 
     private final LineTable table;
+    private final FoundLines found;
     private final LongSupplier clock;
     private final int maxValueBytes;
 
@@ -49,6 +50,7 @@ public final class LineCalls {
         this.calls = calls;
         this.callbacks = calls.callbacks().apart("cache");
         this.table = table;
+        this.found = new FoundLines(table);
         this.clock = calls.platform()::nanosRoundedUp;
         this.maxValueBytes = maxValueBytes;
     }
@@ -176,6 +178,10 @@ public final class LineCalls {
 
     LineTable table() {
         return table;
+    }
+
+    FoundLines found() {
+        return found;
     }
 
     /** The longest value. */

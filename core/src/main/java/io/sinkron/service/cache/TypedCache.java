@@ -399,6 +399,7 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
         }
         isClosed = true;
         listeners.close();
+        reads.close();
         if (isNamed()) {
             parts.lines().remove(name());
         }

@@ -154,7 +154,7 @@ final class PlantedFilterBugs {
 
     private static final class Uncached extends SnoopFilter {
         private Uncached(int entries) {
-            super(entries);
+            super(entries, Long.MAX_VALUE);
         }
 
         @Override
@@ -166,7 +166,7 @@ final class PlantedFilterBugs {
 
     private static final class NoOwner extends SnoopFilter {
         private NoOwner(int entries) {
-            super(entries);
+            super(entries, Long.MAX_VALUE);
         }
 
         @Override
@@ -181,7 +181,7 @@ final class PlantedFilterBugs {
         private Holders last = Holders.UNKNOWN;
 
         private Remembering(int entries, boolean forgetsReaders) {
-            super(entries);
+            super(entries, Long.MAX_VALUE);
             this.forgetsReaders = forgetsReaders;
         }
 
@@ -202,7 +202,7 @@ final class PlantedFilterBugs {
 
     private static final class Kept extends SnoopFilter {
         private Kept(int entries) {
-            super(entries);
+            super(entries, Long.MAX_VALUE);
         }
 
         @Override

@@ -26,7 +26,7 @@ class SnoopFilterTest {
     private static final Bytes TWO = Bytes.utf8("2");
     private static final View ALL = view(1, A, B, C);
 
-    private final SnoopFilter filter = new SnoopFilter(2);
+    private final SnoopFilter filter = new SnoopFilter(2, Long.MAX_VALUE);
 
     private static View view(long epoch, NodeId... nodes) {
         return new View(epoch, Stream.of(nodes).map(id -> new Member(id, 1, 1)).toList());
@@ -64,6 +64,20 @@ class SnoopFilterTest {
     }
 
     @Test
+    void longKeysFillTheFilterSooner() {
+        SnoopFilter small = new SnoopFilter(100, 2_000);
+        for (int i = 0; i < 10; i++) {
+            small.put(Bytes.utf8(i + "k".repeat(500)), new Holders.Owner(A));
+        }
+        assertEquals(3, small.size());
+        small.viewInstalled(view(3, A, B), false);
+        for (int i = 0; i < 10; i++) {
+            small.put(Bytes.utf8(i + "k"), new Holders.Owner(A));
+        }
+        assertEquals(10, small.size());
+    }
+
+    @Test
     void aLineIsUnknownWhileItsTransactionLasts() {
         filter.put(ONE, new Holders.Owner(A));
         filter.take(ONE);
@@ -72,7 +86,7 @@ class SnoopFilterTest {
 
     @Test
     void anEmptyFilterSkipsNoNode() {
-        SnoopFilter none = new SnoopFilter(0);
+        SnoopFilter none = new SnoopFilter(0, Long.MAX_VALUE);
         none.put(ONE, new Holders.Owner(A));
         assertEquals(Holders.UNKNOWN, none.take(ONE));
     }

@@ -241,6 +241,35 @@ class EvictionPromisesTest {
         assertFalse(three.call(1, () -> reader.get("cold")).isPresent());
     }
 
+    @ParameterizedTest
+    @CsvSource({"REPLICATED, false", "EXTERNAL, true"})
+    void aValueAboveTheBoundEndsItsOwnEntryAndNoOther(Memory memory, boolean isClient) {
+        three = new SimulatedNodes(memory);
+        int node = isClient ? three.addClient() : 1;
+        CoherentCache<String, String> pages = open(node, CacheConfig.builder("pages").maxStoredBytes(50_000));
+        repeat(node, 4, i -> pages.put("page-" + i, PAGE));
+        three.run(node, () -> {
+            long version = pages.put("page-0", PAGE.repeat(5));
+            assertEquals(Optional.empty(), pages.get("page-0"));
+            assertEquals(Optional.of(PAGE.repeat(6)), pages.merge("page-1", PAGE.repeat(5), String::concat));
+            assertEquals(Optional.empty(), pages.get("page-1"));
+            assertTrue(pages.put("page-0", PAGE) > version);
+        });
+        three.pass(SETTLING);
+        assertEquals(3, use(0, "pages").entries());
+    }
+
+    @Test
+    void aLoadedValueAboveTheShareOfAllLoadedValuesDrivesOutNothing() {
+        three = new SimulatedNodes(Memory.REPLICATED);
+        CoherentCache<String, String> pages = open(0, loading("pages"));
+        repeat(0, 3, i -> pages.get("page-" + i));
+        three.pass(SETTLING);
+        assertEquals(PAGE.repeat(40), three.call(0, () -> pages.get("huge", key -> PAGE.repeat(40))));
+        three.pass(SETTLING);
+        assertEquals(3, use(1, "pages").entries());
+    }
+
     /** Tombstones, clients' marks and the notes of loads are as large as these values, and would stay for a minute. */
     @ParameterizedTest
     @CsvSource({"REPLICATED, put", "REPLICATED, missing", "EXTERNAL, put"})

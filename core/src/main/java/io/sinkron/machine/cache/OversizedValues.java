@@ -1,0 +1,62 @@
+package io.sinkron.machine.cache;
+
+import io.sinkron.Bytes;
+import io.sinkron.machine.cache.WriteRules.Outcome;
+import io.sinkron.spi.MemoryValue;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a value out of main memory that alone exceeds the bound of its cache. Eviction takes the oldest entries first,
+ * so it would empty the cache before it reached that value. The write succeeds, and its entry is evicted in the same
+ * step.
+ *
+ * <p>The bound is read from the cache's descriptor, and not from a survey, which may still have a bound that was lifted.
+ * Machine only.
+ */
+@NullMarked
+final class OversizedValues {
+    /** No cache has a smaller bound. */
+    private static final int MIN_BOUND_BYTES = 1 << 10;
+
+    private final LineTable lines;
+
+    /** The last descriptor that was read, and its bound. Reading a descriptor costs more than the rest of a write. */
+    private Bytes descriptor = Bytes.EMPTY;
+
+    private long boundBytes = Long.MAX_VALUE;
+
+    OversizedValues(LineTable lines) {
+        this.lines = lines;
+    }
+
+    /**
+     * Returns the outcome of a write, with the tombstone of an eviction in place of a value that is too large.
+     *
+     * @param guard the key of the cache's descriptor; null if the write has no guard
+     */
+    Outcome evicted(Bytes key, @Nullable Bytes guard, Outcome outcome) {
+        MemoryValue written = outcome.written();
+        if (guard == null || written == null || written.deleted()) {
+            return outcome;
+        }
+        long bytes = StoredKey.bytes(key, written);
+        return bytes > MIN_BOUND_BYTES && bytes > boundBytes(guard)
+                ? new Outcome(
+                        outcome.answer(),
+                        new MemoryValue(written.version(), true, MemoryValue.EVICTED, 0, written.recent()))
+                : outcome;
+    }
+
+    private long boundBytes(Bytes guard) {
+        Line line = lines.get(guard);
+        if (line == null || !line.state.isReadable()) {
+            return Long.MAX_VALUE;
+        }
+        if (!descriptor.equals(line.value.value())) {
+            descriptor = line.value.value();
+            boundBytes = Retention.of(descriptor).boundBytes();
+        }
+        return boundBytes;
+    }
+}
