@@ -404,6 +404,11 @@ public final class CacheConfig<K, V> {
          * If the loader fails, the old value stays until its end; if it returns {@code null}, the entry is removed.
          * Needs a {@link #loader}.
          *
+         * <p>One process of the cluster refreshes a key at a time. If that process ends meanwhile, another one takes over
+         * after its {@link #loadTimeout} and two seconds. From feature level 4 on an entry has the time of its load.
+         * The age of an entry that was loaded before, or by a client of release 0.3.0, is estimated from its end and this
+         * configuration's {@link #timeToLive}.
+         *
          * @param age 1 ms to 30 days, and less than {@link #timeToLive}; zero, the default, for never
          * @return this builder
          */

@@ -20,6 +20,7 @@ import io.sinkron.machine.cache.LoanMessage.Copy;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.MemoryStore;
 import io.sinkron.wire.WireReader.ElementReader;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -51,6 +52,7 @@ final class LoanWire {
     private static final int DECIDED = 201;
     private static final int ANSWERED = 202;
     private static final int NOTICE = 203;
+    private static final int USED = 204;
 
     private static final int GET = 0;
     private static final int UPDATE = 1;
@@ -103,6 +105,8 @@ final class LoanWire {
             out.u8(RECALLED).varint(m.number());
         } else if (message instanceof LoanMessage.Return m) {
             out.u8(RETURN).bytes(m.key()).varint(m.loan());
+        } else if (message instanceof LoanMessage.Used m) {
+            writeUsed(out.u8(USED), m);
         } else if (message instanceof LoanMessage.Ask m) {
             writeRequest(out.u8(ASK).varint(m.number()), m.request());
             out.varint(m.timeoutNanos()).varint(m.room()).bool(m.isBlind());
@@ -140,6 +144,7 @@ final class LoanWire {
             case RECALL -> new LoanMessage.Recall(natural(in), in.bytes());
             case RECALLED -> new LoanMessage.Recalled(natural(in));
             case RETURN -> new LoanMessage.Return(in.bytes(), natural(in));
+            case USED -> readUsed(in);
             case ASK -> new LoanMessage.Ask(natural(in), readRequest(in), natural(in), small(in), in.bool());
             case CANCEL -> new LoanMessage.Cancel(natural(in));
             case DECIDE ->
@@ -159,6 +164,29 @@ final class LoanWire {
             case NOTICE -> new LoanMessage.Notice(in.bytes(), natural(in), constant(in, ChangeKind.values()));
             default -> throw in.malformed("no message of a client's cache has the type " + type);
         };
+    }
+
+    /** Each loan is written as its distance from the one before, which mostly takes one or two bytes. */
+    private static void writeUsed(WireWriter out, LoanMessage.Used used) {
+        out.count(used.loans().size());
+        long last = 0;
+        for (long loan : used.loans()) {
+            out.varint(loan - last);
+            last = loan;
+        }
+    }
+
+    private static LoanMessage.Used readUsed(WireReader in) throws MalformedMessageException {
+        int count = in.count(1);
+        if (count > LoanMessage.Used.MAX_LOANS) {
+            throw in.malformed("a report names " + count + " loans, at most " + LoanMessage.Used.MAX_LOANS);
+        }
+        List<Long> loans = new ArrayList<>();
+        for (long last = 0; loans.size() < count; ) {
+            last += in.varint("loan", 0, Long.MAX_VALUE - last);
+            loans.add(last);
+        }
+        return new LoanMessage.Used(loans);
     }
 
     /** A guard is a flag and a key before the write, so guards can't be nested. */

@@ -6,6 +6,9 @@ import io.sinkron.cache.PartitionPolicy;
 import io.sinkron.machine.cache.Line.ControllerState;
 import io.sinkron.machine.cache.LoanMessage.Copy;
 import io.sinkron.machine.cache.LoanMessage.Recall;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +23,14 @@ final class BorrowedLines {
 
     /** After so long without a read or a call the lease isn't renewed, so that an idle client costs its member nothing. */
     private static final long IDLE_NANOS = 10_000_000_000L;
+
+    /**
+     * The least time between two reports of hits, and the time that each copy adds to it. A report visits all copies,
+     * here and at the member, so the pause keeps its cost at a small and constant part of the time.
+     */
+    private static final long REPORT_NANOS = 50_000_000L;
+
+    private static final long REPORT_NANOS_PER_COPY = 25_000;
 
     final Evictor evictor;
     private final Context context;
@@ -38,6 +49,8 @@ final class BorrowedLines {
 
     private long uses;
     private long usedNanos;
+    private long reportedUses;
+    private long reportedNanos;
     private boolean isResting;
     /** Whether stale values are served, which only the next lease ends: their readers ask for nothing. */
     private boolean isStale;
@@ -71,7 +84,7 @@ final class BorrowedLines {
             capacity.regionOf(key).counters.misses.increment();
             return null;
         }
-        capacity.touch(line);
+        capacity.read(line);
         line.counters.hits.increment();
         return line.read(true, context.clusterMillis());
     }
@@ -163,6 +176,7 @@ final class BorrowedLines {
         lastRecall = 0;
         isAsked = false;
         askNanos = context.now;
+        reportedNanos = context.now;
     }
 
     /** Drops all copies and the lease, and tells the member, which may still hear it. */
@@ -202,6 +216,29 @@ final class BorrowedLines {
             isAsked = true;
             askNanos = context.now;
             send(new LoanMessage.Renew());
+        }
+    }
+
+    /**
+     * Tells the member which copies were read since the last report, so that eviction spares their entries. It needs no
+     * timer: a client that reads its copies takes a turn twice a second, to renew its lease.
+     */
+    void reportHits() {
+        if (reportedUses == capacity.uses()
+                || context.now - reportedNanos < REPORT_NANOS + REPORT_NANOS_PER_COPY * lines.size()) {
+            return;
+        }
+        reportedUses = capacity.uses();
+        reportedNanos = context.now;
+        List<Long> loans = new ArrayList<>();
+        lines.forEach(line -> {
+            if (line.takeUsed()) {
+                loans.add(line.grantTxn);
+            }
+        });
+        Collections.sort(loans);
+        for (int from = 0; from < loans.size(); from += LoanMessage.Used.MAX_LOANS) {
+            send(new LoanMessage.Used(loans.subList(from, Math.min(loans.size(), from + LoanMessage.Used.MAX_LOANS))));
         }
     }
 

@@ -647,11 +647,15 @@ final class CacheController {
     /** Whether a read has found a value in this line since the last such question. */
     boolean takeUsed(Bytes key) {
         Line line = lines.get(key);
-        boolean isUsed = line != null && line.isUsed;
-        if (isUsed) {
-            line.isUsed = false;
+        return line != null && line.takeUsed();
+    }
+
+    /** Counts a client's hit of a lent line as a read at this node. */
+    void readAtClient(Bytes key) {
+        Line line = lines.get(key);
+        if (line != null) {
+            capacity.read(line);
         }
-        return isUsed;
     }
 
     private void writeBackEarly(Line line) {

@@ -110,13 +110,15 @@ final class Capacity {
     }
 
     void drainTouches() {
-        lines.drainTouches(this::read);
+        lines.drainTouches(this::touch);
     }
 
     /** Counts a read of a line. */
     void read(Line line) {
         touch(line);
-        line.isUsed |= line.visible != null && !line.visible.deleted();
+        if (line.visible != null && !line.visible.deleted()) {
+            line.markUsed();
+        }
     }
 
     /** Queues a call that waits for room in a region. */

@@ -147,6 +147,14 @@ public final class ClientCache {
         context.timers.forEachDue(now, Runnable::run);
     }
 
+    /** Reports the hits of copies, if that is due. Call it in each turn, if the member knows {@link LoanMessage.Used}. */
+    public void reportHits(long now) {
+        begin(now);
+        if (isConnected && !isClosing) {
+            lines.reportHits();
+        }
+    }
+
     /** Returns when {@link #tick} and {@link #effects} are next needed, {@code far} at the latest. */
     public long deadline(long far) {
         long first = context.timers.earliest(far);

@@ -5,6 +5,7 @@ import io.sinkron.Bytes;
 import io.sinkron.Refusal;
 import io.sinkron.cache.LineState;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.common.ClientVersion;
 import io.sinkron.common.InvariantViolation;
 import io.sinkron.machine.cache.CacheRequest.Guarded;
 import io.sinkron.machine.cache.CacheRequest.Update;
@@ -69,6 +70,8 @@ public final class Lender {
 
     private static final class Client {
         final long number;
+        /** The {@link ClientVersion} of its messages. */
+        final int version;
         /** Its open requests, by their numbers. */
         final Map<Long, Open> open = new LinkedHashMap<>();
         /** The cursors of its sweeps. Main memory gets no other cursor from it. */
@@ -79,8 +82,13 @@ public final class Lender {
         /** Whether it has written a descriptor, and so may leave entries that it hasn't swept. */
         boolean hasEndedGeneration;
 
-        Client(long number) {
+        Client(long number, int version) {
             this.number = number;
+            this.version = version;
+        }
+
+        boolean knowsLoadTimes() {
+            return ClientVersion.level(version) >= LoadTimes.LEVEL;
         }
     }
 
@@ -121,9 +129,13 @@ public final class Lender {
         this.driftPpm = driftPpm;
     }
 
-    /** Takes a client's message. */
-    public void receive(long number, LoanMessage.FromClient message, long now) {
-        Client client = clients.computeIfAbsent(number, Client::new);
+    /**
+     * Takes a client's message.
+     *
+     * @param version the {@link ClientVersion} of its connection
+     */
+    public void receive(long number, int version, LoanMessage.FromClient message, long now) {
+        Client client = clients.computeIfAbsent(number, first -> new Client(number, version));
         cache.begin(now);
         if (message instanceof LoanMessage.Renew) {
             // The client's clock may be slow while this one is fast.
@@ -135,6 +147,8 @@ public final class Lender {
             loans.recalled(number, recalled.number());
         } else if (message instanceof LoanMessage.Return copy) {
             loans.returned(number, copy.key(), copy.loan());
+        } else if (message instanceof LoanMessage.Used used) {
+            loans.forEachKey(number, used.loans(), cache.controller::readAtClient);
         } else if (message instanceof Ask ask) {
             asked(client, ask);
         } else if (message instanceof Decided decided) {
@@ -354,6 +368,9 @@ public final class Lender {
         Optional<Present> present = request.ask.isBlind()
                 ? compute.present().map(value -> new Present(Bytes.EMPTY, value.version(), value.ttlMillis()))
                 : compute.present();
+        if (!request.client.knowsLoadTimes()) {
+            present = present.map(value -> LoadTimes.without(call.request.key(), value));
+        }
         int size = present.map(value -> value.value().size()).orElse(0);
         if (size > request.room) {
             refuse(request, new LoanMessage.TooLarge(size));
@@ -418,7 +435,9 @@ public final class Lender {
     }
 
     private void reply(Client client, Ask ask, Answer answer, Optional<Copy> copy) {
-        send(client.number, new Answered(ask.number(), answer, copy, context.clusterMillis()));
+        Answer known = client.knowsLoadTimes() ? answer : LoadTimes.without(answer);
+        Optional<Copy> lent = client.knowsLoadTimes() ? copy : copy.map(LoadTimes::without);
+        send(client.number, new Answered(ask.number(), known, lent, context.clusterMillis()));
     }
 
     private void send(long client, LoanMessage.FromMember message) {

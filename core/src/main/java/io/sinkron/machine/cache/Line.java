@@ -33,9 +33,6 @@ final class Line extends Link<Line> {
 
     long grantEpoch;
 
-    /** Whether a read has found a value here since the last {@link CacheMessage.Settle} that named the key. */
-    boolean isUsed;
-
     /** The region whose capacity the line uses. */
     Region<Line> region;
     /** The bytes that are counted for the line. */

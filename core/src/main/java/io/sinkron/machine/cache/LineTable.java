@@ -83,6 +83,7 @@ public final class LineTable {
             return mode == ReadMode.STALE_OK && !isResting ? stale(hit.asStale()) : null;
         }
         touches.touch(line);
+        line.markUsed();
         line.counters.hits.increment();
         return hit;
     }
@@ -149,6 +150,7 @@ public final class LineTable {
         if (touches.touch(found.entry)) {
             touches.touch(found.generation);
         }
+        found.entry.markUsed();
         found.entry.counters.decodedHits.increment();
         return decoded;
     }
@@ -418,6 +420,11 @@ public final class LineTable {
         List<Line> all = new ArrayList<>(lines.values());
         all.sort((a, b) -> a.key.compareTo(b.key));
         return all;
+    }
+
+    /** Visits all lines, in any order. */
+    void forEach(Consumer<Line> visitor) {
+        lines.values().forEach(visitor);
     }
 
     void drainTouches(Consumer<Line> touched) {

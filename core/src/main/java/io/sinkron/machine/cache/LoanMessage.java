@@ -8,6 +8,7 @@ import io.sinkron.machine.cache.CacheRequest.Updater.Change;
 import io.sinkron.machine.cache.CacheRequest.Updater.Present;
 import io.sinkron.spi.MemoryValue;
 import io.sinkron.spi.Message;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
@@ -57,6 +58,21 @@ public sealed interface LoanMessage extends Message {
 
     /** Gives a copy back unasked. Ignored if the member has lent the line again meanwhile. */
     record Return(Bytes key, long loan) implements FromClient {}
+
+    /**
+     * Names the copies that the client has read since its last such message.
+     *
+     * @param loans the numbers of their loans, in ascending order
+     */
+    record Used(List<Long> loans) implements FromClient {
+        /** The most loans of one message. */
+        public static final int MAX_LOANS = 1 << 16;
+
+        /** Takes an immutable copy. */
+        public Used {
+            loans = List.copyOf(loans);
+        }
+    }
 
     /**
      * Makes a request, which the member answers once.

@@ -9,6 +9,7 @@ import io.sinkron.machine.cache.LoanMessage.Recall;
 import io.sinkron.spi.MemoryValue;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -267,6 +268,18 @@ final class Loans {
             if (waiting != null && waiting.snoop().epoch() == context.epoch()) {
                 answer.accept(waiting.home(), waiting.snoop());
             }
+        }
+    }
+
+    /** Passes on the keys of those of a client's copies that have these loans, which are in ascending order. */
+    void forEachKey(long client, List<Long> loans, Consumer<Bytes> action) {
+        Borrower borrower = borrowers.get(client);
+        if (borrower != null) {
+            borrower.loans.forEach((key, loan) -> {
+                if (Collections.binarySearch(loans, loan) >= 0) {
+                    action.accept(key);
+                }
+            });
         }
     }
 

@@ -155,7 +155,7 @@ final class Region<L extends Region.Link<L>> {
     }
 
     /**
-     * The fields of a line that other threads read; only the machine writes them. This is the topmost superclass of
+     * The fields of a line that other threads read. Only the machine changes the line's value. This is the topmost superclass of
      * {@link Line}, to save readers' cache misses. The JVM lays out superclasses' fields first, so these are next to
      * the object's header, which the map lookup has read already.
      *
@@ -174,6 +174,28 @@ final class Region<L extends Region.Link<L>> {
         private volatile Optional<CacheEntry<Bytes>> entry;
         /** The region's counters, which also count this line's hits. */
         Counters counters;
+
+        /**
+         * Whether a read has found a value here since the machine last asked. Readers set it without synchronization: a
+         * race can only miss a read that coincides with the question.
+         */
+        private boolean isUsed;
+
+        /** Notes a read of the value. Only the first of many reads writes, so readers don't slow each other down. */
+        final void markUsed() {
+            if (!isUsed) {
+                isUsed = true;
+            }
+        }
+
+        /** Returns whether the value was read since the last call. Machine only. */
+        final boolean takeUsed() {
+            boolean wasUsed = isUsed;
+            if (wasUsed) {
+                isUsed = false;
+            }
+            return wasUsed;
+        }
 
         /** An object that a reader has decoded from a value, for later readers. */
         record Decoded(CacheAnswer.Value value, Object object) {}

@@ -240,6 +240,9 @@ public final class ClientNode implements Machine {
     public List<NodeEffect> effects(long time) {
         now = time;
         requests.advance(now);
+        if (link.version() >= ClientVersion.V3) {
+            cache.reportHits(now);
+        }
         advanceCache();
         link.advance(now);
         if (stop != null) {

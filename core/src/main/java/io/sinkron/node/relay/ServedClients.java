@@ -157,7 +157,7 @@ public final class ServedClients implements Outputs.Clients {
         } else if (message instanceof ClientMessage.Request request && !client.calls.containsKey(request.id())) {
             calls.request(client, request, bytes, now);
         } else if (message instanceof LoanMessage.FromClient ofCache) {
-            host.lender().receive(client.connection, ofCache, now);
+            host.lender().receive(client.connection, client.version, ofCache, now);
         } else if (message instanceof ClientMessage.Ping ping) {
             pong(client, ping, now);
         } else if (message instanceof ClientMessage.Confirm confirm) {

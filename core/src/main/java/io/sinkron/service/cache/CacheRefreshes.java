@@ -1,32 +1,51 @@
 package io.sinkron.service.cache;
 
+import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.Refusal;
 import io.sinkron.cache.CacheLoader;
+import io.sinkron.common.XxHash64;
+import io.sinkron.machine.cache.CacheAnswer.BeingLoaded;
+import io.sinkron.machine.cache.CacheAnswer.Claimed;
 import io.sinkron.machine.cache.CacheAnswer.Value;
+import io.sinkron.machine.cache.CacheRequest;
+import io.sinkron.machine.cache.CacheRequest.Await;
+import io.sinkron.machine.cache.CacheRequest.Claim;
+import io.sinkron.machine.cache.CacheRequest.Get;
+import io.sinkron.machine.cache.CacheRequest.Unclaim;
 import io.sinkron.machine.cache.CacheRequest.Updater;
 import io.sinkron.machine.cache.CacheRequest.Updater.Change;
-import io.sinkron.machine.cache.CacheRequest.Updater.Present;
 import io.sinkron.runtime.Failures;
+import io.sinkron.service.Operation;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * Loads ageing entries again in the background when they are read. The new value is written only if the line still has
- * the value that the read found. So a refresh loses against every write, removal and eviction, and against the refresh
- * of another node. Thread-safe.
+ * the value that the read found. So a refresh loses against every write, removal and eviction.
+ *
+ * <p>One node at a time refreshes an entry: it takes a claim, as for a load. The claim can't be in the entry's own line,
+ * which keeps its value and its version meanwhile. So it is in a line of the cache without a name, which is absent to all
+ * readers. If the cluster has no room for a claim, each node refreshes by itself. Thread-safe.
  */
 @NullMarked
 final class CacheRefreshes<K, V> {
     /** The most refreshes of one cache at this node. Beyond that, a later read begins the refresh. */
     private static final int MAX_OPEN = 64;
 
-    /** How long a failed refresh keeps its place, so that a store that is down isn't asked at the rate of the reads. */
-    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** How long a failed refresh keeps its claim, so that a store that is down isn't asked at the rate of the reads. */
+    private static final Duration PAUSE = Duration.ofSeconds(1);
+
+    /** How much longer a claim lasts than the loader's timeout: time for the pause, or to write the value. */
+    private static final Duration CLAIM_MARGIN = Duration.ofSeconds(2);
+
+    /** Begins the key of a claim. A hash of the entry's key follows, so a collision only delays one of two refreshes. */
+    private static final String CLAIMS = "sinkron:refresh:";
 
     private final CacheParts<K, V> parts;
     private final Set<Bytes> open = ConcurrentHashMap.newKeySet();
@@ -48,27 +67,58 @@ final class CacheRefreshes<K, V> {
                 || !open.add(read.key())) {
             return;
         }
-        // The refresh before this one may have ended after the caller's read.
-        Value newest = parts.lines().local(read.key());
-        if (newest != null && !newest.value().equals(read.value())) {
-            open.remove(read.key());
-            return;
-        }
+        Bytes claimed = Bytes.utf8(CLAIMS + Long.toHexString(XxHash64.hash(read.key().array(), 0)));
+        long millis = parts.config().loadTimeout().plus(CLAIM_MARGIN).toMillis();
+        var unused = ask(new Claim(claimed, millis, 0))
+                .thenCompose(answer -> {
+                    if (answer instanceof Claimed claim) {
+                        return refreshOrPause(key, read)
+                                .thenCompose(done -> ask(new Unclaim(claimed, claim.version())));
+                    } else if (answer instanceof BeingLoaded) {
+                        return awaitChange(read);
+                    }
+                    boolean mayPass = answer instanceof Refusal && !(answer instanceof Refusal.StateFull);
+                    return (mayPass ? parts.lines().pause(PAUSE.toNanos()) : refreshOrPause(key, read))
+                            .thenApply(done -> answer);
+                })
+                .whenComplete((answer, error) -> open.remove(read.key()));
+    }
+
+    private Operation<?> begin() {
+        return parts.lines().begin(parts.config().timeout());
+    }
+
+    private CompletableFuture<Answer> ask(CacheRequest request) {
+        return parts.lines().ask(begin(), request, Function.identity());
+    }
+
+    /** Waits until another node has refreshed the entry. After a pause without that, a read looks at the claim again. */
+    private CompletableFuture<Answer> awaitChange(Value old) {
+        return parts.lines().ask(parts.lines().begin(PAUSE), new Await(old.key(), old.version()), Function.identity());
+    }
+
+    /** Never fails. The entry is read again first, because another refresh may have ended since the caller's read. */
+    private CompletableFuture<Void> refreshOrPause(K key, Value old) {
+        return ask(new Get(old.key()))
+                .thenCompose(answer -> answer instanceof Value now && isSame(now.value(), now.version(), old)
+                        ? refresh(key, old)
+                        : CompletableFuture.completedFuture(!(answer instanceof Refusal)))
+                .exceptionally(failed -> false)
+                .thenCompose(isDone -> isDone
+                        ? CompletableFuture.completedFuture(null)
+                        : parts.lines().pause(PAUSE.toNanos()));
+    }
+
+    private CompletableFuture<Boolean> refresh(K key, Value old) {
         long began = parts.nanos();
-        var unused = TimedRun.on(
-                        parts.callbacks(), () -> load(key), parts.config().loadTimeout())
+        return TimedRun.on(parts.callbacks(), () -> load(key), parts.config().loadTimeout())
                 .whenComplete((loaded, error) -> {
                     parts.counters().loaded(parts.nanos() - began, error != null);
                     if (error != null) {
                         parts.counters().refreshFailed(Failures.cause(error));
                     }
                 })
-                .thenCompose(loaded -> store(read, loaded))
-                .exceptionally(failed -> false)
-                .thenCompose(isDone -> isDone
-                        ? CompletableFuture.completedFuture(null)
-                        : parts.lines().pause(PAUSE_NANOS))
-                .thenRun(() -> open.remove(read.key()));
+                .thenCompose(loaded -> store(old, loaded));
     }
 
     /** Runs on a thread of the application. */
@@ -80,7 +130,7 @@ final class CacheRefreshes<K, V> {
     /** Completes with false if the write was refused. */
     private CompletableFuture<Boolean> store(Value old, Optional<Bytes> loaded) {
         Updater renewal = (present, clusterMillis) -> {
-            if (present.filter(found -> isSame(found, old)).isEmpty()) {
+            if (present.filter(found -> isSame(found.value(), found.version(), old)).isEmpty()) {
                 return new Change.Keep();
             } else if (loaded.isEmpty()) {
                 return new Change.Remove();
@@ -90,13 +140,12 @@ final class CacheRefreshes<K, V> {
             return new Change.Replace(stored.bytes(), stored.lineMillis());
         };
         return parts.generation()
-                .write(parts.lines().begin(parts.config().timeout()), parts.update(old.key(), renewal))
+                .write(begin(), parts.update(old.key(), renewal))
                 .thenApply(answer -> !(answer instanceof Refusal));
     }
 
-    /** {@link IdleRenewal} gives a value a new version. Its bytes then tell it from a later load, by their end time. */
-    private static boolean isSame(Present found, Value old) {
-        return found.version() == old.version()
-                || (EntryFormat.hasEnd(old.value()) && found.value().equals(old.value()));
+    /** {@link IdleRenewal} gives a value a new version. Its bytes then tell it from a later load, by their time. */
+    private static boolean isSame(Bytes value, long version, Value old) {
+        return version == old.version() || (EntryFormat.hasTime(old.value()) && value.equals(old.value()));
     }
 }

@@ -10,15 +10,27 @@ import io.sinkron.common.Arguments;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.common.XxHash64;
 import io.sinkron.machine.cache.CacheAnswer.Value;
+import io.sinkron.machine.cache.LoadTimes;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.function.IntSupplier;
 
 /**
- * The encoding of a cache's keys and values in their lines. The cache without a name stores values as its codec makes them. A value of a named cache: a byte of flags; where it may be idle for a bounded time only, eight bytes that say when the entry
- * ends at the latest (in cluster time, 0 for never), since the line's own end moves with every use; then the codec's bytes. A loaded value that is refreshed and has no time to live has those eight bytes, too: its end
- * is {@link #ENDLESS_MILLIS} after its load. So every release reads it, and its age is known. Thread-safe.
+ * The encoding of a cache's keys and values in their lines. The cache without a name stores values as its codec makes
+ * them. A value of a named cache has these parts:
+ *
+ * <pre>
+ *   part        bytes   present
+ *   flags       1       always
+ *   end         8       with maxIdle, because the line's own end moves with every use; cluster time, 0 for never
+ *   payload     any     always: the codec's bytes
+ *   load time   8       in a loaded value: see {@link LoadTimes}
+ * </pre>
+ *
+ * <p>A loaded value that is refreshed and has no time to live has an end in place of the load time. That end is
+ * {@link #ENDLESS_MILLIS} after its load, so every release knows its age. Thread-safe.
  */
 final class EntryFormat<K, V> {
     private static final int LOADED = CacheKeys.LOADED;
@@ -35,7 +47,11 @@ final class EntryFormat<K, V> {
     /** Whether values have the bytes before them that the named caches' have. */
     private final boolean hasHead;
 
-    EntryFormat(CacheConfig<K, V> config, int maxValueBytes) {
+    private final IntSupplier level;
+
+    /** @param level returns the cluster's feature level */
+    EntryFormat(CacheConfig<K, V> config, int maxValueBytes, IntSupplier level) {
+        this.level = level;
         this.config = config;
         this.maxValueBytes = maxValueBytes;
         this.idleMillis = config.maxIdle().toMillis();
@@ -105,14 +121,21 @@ final class EntryFormat<K, V> {
         boolean isIdle = idleMillis > 0;
         boolean isDated = isLoaded && ttlMillis == 0 && !config.refreshAfter().isZero();
         int head = isIdle || isDated ? 1 + Long.BYTES : 1;
-        ByteBuffer stored = ByteBuffer.allocate(head + bytes.length);
-        stored.put((byte) ((isLoaded ? LOADED : 0) | (head > 1 ? IDLE : 0)));
+        boolean hasLoadTime = isLoaded
+                && !isDated
+                && head + bytes.length + Long.BYTES <= maxValueBytes
+                && level.getAsInt() >= LoadTimes.LEVEL;
+        ByteBuffer stored = ByteBuffer.allocate(head + bytes.length + (hasLoadTime ? Long.BYTES : 0));
+        stored.put((byte) ((isLoaded ? LOADED : 0) | (head > 1 ? IDLE : 0) | (hasLoadTime ? LoadTimes.FLAG : 0)));
         long endMillis = isDated ? clusterMillis + ENDLESS_MILLIS : ttlMillis == 0 ? 0 : clusterMillis + ttlMillis;
         if (head > 1) {
             stored.putLong(endMillis);
         }
-        return new Stored(
-                Bytes.wrap(stored.put(bytes).array()), isIdle ? idleLineMillis(endMillis, clusterMillis) : ttlMillis);
+        stored.put(bytes);
+        if (hasLoadTime) {
+            stored.putLong(clusterMillis);
+        }
+        return new Stored(Bytes.wrap(stored.array()), isIdle ? idleLineMillis(endMillis, clusterMillis) : ttlMillis);
     }
 
     /** How long the line of an entry lives that is used now: one and a half idle times, or until its end. */
@@ -147,17 +170,17 @@ final class EntryFormat<K, V> {
     }
 
     private static byte[] payload(Bytes stored) {
-        int unknown = stored.at(0) & ~(LOADED | IDLE);
+        int unknown = stored.at(0) & ~(LOADED | IDLE | LoadTimes.FLAG);
         if (unknown != 0) {
             throw new IllegalStateException("a later release wrote it, with the flags " + unknown);
         }
         int head = (stored.at(0) & IDLE) == 0 ? 1 : 1 + Long.BYTES;
-        return Arrays.copyOfRange(stored.array(), head, stored.size());
+        return Arrays.copyOfRange(stored.array(), head, stored.size() - (LoadTimes.isIn(stored) ? Long.BYTES : 0));
     }
 
-    /** Whether the bytes contain the time at which the entry ends. */
-    static boolean hasEnd(Bytes stored) {
-        return (stored.at(0) & IDLE) != 0 && stored.buffer().getLong(1) != 0;
+    /** Whether the bytes contain a time, so that they differ from those of a later load of the same value. */
+    static boolean hasTime(Bytes stored) {
+        return LoadTimes.isIn(stored) || ((stored.at(0) & IDLE) != 0 && stored.buffer().getLong(1) != 0);
     }
 
     /** Whether the loader has brought the value. */
@@ -166,12 +189,15 @@ final class EntryFormat<K, V> {
     }
 
     /**
-     * Returns the cluster time from which on a read refreshes this value; {@link Long#MAX_VALUE} for never. A value of
-     * unknown age, which a node with other options has loaded, is due at once.
+     * Returns the cluster time from which on a read refreshes this value; {@link Long#MAX_VALUE} for never. A value
+     * without its load time is dated by its end, as if it had this cache's time to live. If that fails, it is due at once.
      */
     long refreshMillis(Value read) {
         if (config.refreshAfter().isZero() || !isLoaded(read.value())) {
             return Long.MAX_VALUE;
+        }
+        if (LoadTimes.isIn(read.value())) {
+            return LoadTimes.of(read.value()) + config.refreshAfter().toMillis();
         }
         long endMillis = (read.value().at(0) & IDLE) == 0
                 ? read.expiresAtMillis()

@@ -3,6 +3,7 @@ package io.sinkron.machine.cache;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.cache.Durability;
+import io.sinkron.common.ClientVersion;
 import io.sinkron.machine.cache.CacheRequest.Updater.Change;
 import io.sinkron.spi.MemoryValue;
 import java.util.List;
@@ -68,6 +69,9 @@ abstract class Party {
         final Replica replica;
         final Lender lender;
 
+        /** The version of the connections that begin from here on. */
+        int clientVersion = ClientVersion.HIGHEST;
+
         Member(NodeId id) {
             replica = new Replica(id);
             lender = new Lender(replica.node, 100, 0);
@@ -83,7 +87,7 @@ abstract class Party {
             } else if (event instanceof Evict) {
                 replica.node.evict(Replica.KEY, now);
             } else if (event instanceof Receive receive) {
-                lender.receive(receive.connection(), (LoanMessage.FromClient) receive.message(), now);
+                lender.receive(receive.connection(), clientVersion, (LoanMessage.FromClient) receive.message(), now);
             } else if (event instanceof Close close) {
                 lender.gone(close.connection(), now);
             } else if (event instanceof LeaseUntil until) {

@@ -9,6 +9,9 @@ import io.sinkron.Bytes;
 import io.sinkron.Codec;
 import io.sinkron.CodecException;
 import io.sinkron.cache.CacheConfig;
+import io.sinkron.cache.LineState;
+import io.sinkron.common.FeatureLevel;
+import io.sinkron.machine.cache.CacheAnswer.Value;
 import io.sinkron.machine.cache.CacheDescriptor;
 import java.time.Duration;
 import net.jqwik.api.Example;
@@ -24,7 +27,7 @@ class EntryFormatProperties {
 
     private static EntryFormat<String, String> format(long idleMillis) {
         return new EntryFormat<>(
-                CacheConfig.builder("c").maxIdle(Duration.ofMillis(idleMillis)).build(), MAX_VALUE_BYTES);
+                CacheConfig.builder("c").maxIdle(Duration.ofMillis(idleMillis)).build(), MAX_VALUE_BYTES, () -> FeatureLevel.HIGHEST);
     }
 
     private static EntryFormat.Stored stored(
@@ -68,6 +71,30 @@ class EntryFormatProperties {
         assertTrue(newEnd >= Math.min(end, read + idle), "an idle time from the read on, or its end");
         assertTrue(newEnd <= Math.min(end, read + idle + idle / 2));
         assertTrue(renewed == 0 || readAfter > idle / 2 - 1, "no write within half an idle time");
+    }
+
+    @Property(tries = 200)
+    void aRefreshIsDueByTheTimeOfTheLoadWhateverTheOptionsOfWriterAndReader(
+            @ForAll boolean isIdle, @ForAll @IntRange(max = 3) int hours, @ForAll @IntRange(max = 3) int readersHours) {
+        EntryFormat.Stored stored = stored(format(isIdle ? 500 : 0), "v", true, hours * 3_600_000L, NOW);
+        CacheConfig<String, String> reader = CacheConfig.builder("c")
+                .loader(key -> key)
+                .refreshAfter(Duration.ofSeconds(1))
+                .timeToLive(Duration.ofHours(readersHours))
+                .build();
+        long end = stored.lineMillis() == 0 ? 0 : NOW + stored.lineMillis();
+        Value read = new Value(Bytes.utf8("k"), stored.bytes(), 1, LineState.S, true, end);
+        assertEquals(
+                NOW + 1_000,
+                new EntryFormat<>(reader, MAX_VALUE_BYTES, () -> FeatureLevel.HIGHEST).refreshMillis(read));
+    }
+
+    @Example
+    void theLongestValueCanBeLoaded() {
+        String longest = "x".repeat(MAX_VALUE_BYTES - 9);
+        Bytes stored = stored(format(500), longest, true, 5, NOW).bytes();
+        assertEquals(MAX_VALUE_BYTES, stored.size());
+        assertEquals(longest, format(0).valueOf("k", stored));
     }
 
     @Example

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Bytes;
 import io.sinkron.CodecException;
 import io.sinkron.cache.CacheConfig;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.formats.Golden;
 import io.sinkron.machine.cache.CacheDescriptor;
 import java.time.Duration;
@@ -17,8 +18,12 @@ class GoldenCacheTest {
     private static final CacheDescriptor DESCRIPTOR = new CacheDescriptor(3, "format");
 
     private static EntryFormat<String, String> format(long idleMillis) {
+        return format(idleMillis, FeatureLevel.V3);
+    }
+
+    private static EntryFormat<String, String> format(long idleMillis, int level) {
         return new EntryFormat<>(
-                CacheConfig.builder("c").maxIdle(Duration.ofMillis(idleMillis)).build(), 1_000);
+                CacheConfig.builder("c").maxIdle(Duration.ofMillis(idleMillis)).build(), 1_000, () -> level);
     }
 
     private static byte[] stored(EntryFormat<String, String> format, boolean isLoaded) {
@@ -36,13 +41,15 @@ class GoldenCacheTest {
         entries.add("written", stored(format(0), false));
         entries.add("loaded", stored(format(0), true));
         entries.add("idle", stored(format(500), false));
+        entries.add("loaded-with-time", stored(format(0, FeatureLevel.V4), true));
+        entries.add("idle-with-time", stored(format(500, FeatureLevel.V4), true));
         entries.check((name, bytes, level) -> assertEquals("value", format(0).valueOf("k", Bytes.wrap(bytes))));
     }
 
     @Test
     void anEntryOfALaterReleaseIsNotTakenForAnother() {
         byte[] later = stored(format(0), false);
-        later[0] |= 4;
+        later[0] |= 8;
         CodecException refusal =
                 assertThrows(CodecException.class, () -> format(0).valueOf("k", Bytes.wrap(later)));
         assertTrue(refusal.getMessage().contains("a later release wrote it"), refusal.getMessage());

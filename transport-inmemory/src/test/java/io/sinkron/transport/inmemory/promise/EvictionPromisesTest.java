@@ -241,6 +241,25 @@ class EvictionPromisesTest {
         assertFalse(three.call(1, () -> reader.get("cold")).isPresent());
     }
 
+    /** The reader has nothing but hits, in bursts that are longer than the buffers of the local LRU order. */
+    @ParameterizedTest
+    @CsvSource({"REPLICATED, true", "EXTERNAL, true", "REPLICATED, false"})
+    void hitsKeepAllEntriesThatAreInUse(Memory memory, boolean isClient) {
+        three = new SimulatedNodes(memory);
+        int node = isClient ? three.addClient() : 1;
+        CoherentCache<String, String> pages = open(0, CacheConfig.builder("pages").maxStoredBytes(200_000));
+        CoherentCache<String, String> reader = open(node, CacheConfig.builder("pages"));
+        repeat(0, 150, i -> pages.put("active-" + i, "session"));
+        for (int round = 0; round < 50; round++) {
+            String visitor = "visitor-" + round;
+            repeat(node, 150, i -> assertTrue(reader.get("active-" + i).isPresent(), i + " before " + visitor));
+            three.run(0, () -> pages.put(visitor, PAGE));
+            three.pass(Duration.ofMillis(100));
+        }
+        assertEquals(150, reader.statistics().hits() - reader.statistics().localHits());
+        assertFalse(three.call(node, () -> reader.get("visitor-0")).isPresent());
+    }
+
     @ParameterizedTest
     @CsvSource({"REPLICATED, false", "EXTERNAL, true"})
     void aValueAboveTheBoundEndsItsOwnEntryAndNoOther(Memory memory, boolean isClient) {

@@ -7,9 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.BadRequestException;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
@@ -23,7 +26,7 @@ class RefreshPromisesTest {
     private static final Duration AGE = Duration.ofSeconds(2);
     private static final Duration LOAD = Duration.ofMillis(200);
 
-    private final SimulatedNodes three = new SimulatedNodes(Memory.REPLICATED);
+    private SimulatedNodes three = new SimulatedNodes(Memory.REPLICATED);
     private CoherentCache<String, String> rates;
     private int node;
     private String source = "old";
@@ -121,6 +124,83 @@ class RefreshPromisesTest {
         source = "new";
         three.pass(Duration.ofSeconds(1));
         assertEquals(Optional.of("new"), read());
+    }
+
+    /** Opens the cache at another process, whose loader takes this long. */
+    private CoherentCache<String, String> open(int at, Duration timeToLive, Duration load) {
+        CacheConfig<String, String> config = CacheConfig.builder("rates")
+                .refreshAfter(AGE)
+                .timeToLive(timeToLive)
+                .loadTimeout(Duration.ofSeconds(3))
+                .loader(key -> {
+                    loads++;
+                    three.sleep(at, load);
+                    if ("broken".equals(source)) {
+                        throw new IllegalStateException("the store is down");
+                    }
+                    return source;
+                })
+                .build();
+        return three.node(at).cache(config);
+    }
+
+    /** Reads the key ten times a second at each of these processes. */
+    private void poll(List<Integer> users, Duration time) {
+        for (long i = 0; i < time.toMillis() / 100; i++) {
+            for (int user : users) {
+                three.run(user, () -> three.node(user).cache(CacheConfig.builder("rates").build()).get("EUR"));
+            }
+            three.pass(Duration.ofMillis(100));
+        }
+    }
+
+    @Test
+    void allProcessesTogetherAskABrokenStoreOnceASecond() {
+        load(options -> options);
+        List<Integer> users = new ArrayList<>(List.of(1, 2, three.addClient(), three.addClient()));
+        users.forEach(user -> open(user, Duration.ZERO, LOAD));
+        source = "broken";
+        three.pass(AGE);
+        poll(users, Duration.ofSeconds(4));
+        assertTrue(loads >= 1 + 2 && loads <= 1 + 4, loads + " loads");
+    }
+
+    @Test
+    void anotherProcessTakesOverFromOneThatDiesInARefresh() {
+        load(options -> options);
+        int client = three.addClient();
+        open(client, Duration.ZERO, Duration.ofMinutes(1));
+        source = "new";
+        three.pass(AGE);
+        poll(List.of(client), LOAD);
+        three.host(client).crash(true);
+        poll(List.of(node), Duration.ofSeconds(4));
+        assertEquals(2, loads, "the claim lasts for the loader's timeout and two seconds");
+        poll(List.of(node), Duration.ofMillis(2_500));
+        assertEquals(Optional.of("new"), read());
+    }
+
+    @Test
+    void cachesThatWereOpenedBeforeLevelFourDateTheirEntriesAfterIt() {
+        three.close();
+        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V3));
+        node = three.addClient();
+        load(options -> options.timeToLive(Duration.ofDays(1)));
+        int other = three.addClient();
+        open(other, Duration.ofMinutes(1), LOAD);
+        for (int member = 0; member < 3; member++) {
+            three.machine(member).crash(false);
+            three.machine(member).start(three.machine(member).options().withLevel(FeatureLevel.V4));
+            three.awaitReady();
+        }
+        three.run(0, () -> three.node(0).cluster().upgrade());
+        three.pass(AGE);
+        poll(List.of(node), LOAD.multipliedBy(2));
+        assertEquals(2, loads, "the entry of level 3 is dated by its end");
+        poll(List.of(other), Duration.ofSeconds(1));
+        assertEquals(2, loads);
+        poll(List.of(other), Duration.ofMillis(1_500));
+        assertEquals(3, loads, "the reader has another time to live than the entry");
     }
 
     @Test

@@ -1,0 +1,81 @@
+package io.sinkron.machine.cache;
+
+import io.sinkron.Answer;
+import io.sinkron.Bytes;
+import io.sinkron.common.CacheKeys;
+import io.sinkron.common.FeatureLevel;
+import io.sinkron.machine.cache.CacheAnswer.Updated;
+import io.sinkron.machine.cache.CacheAnswer.Value;
+import io.sinkron.machine.cache.CacheRequest.Updater.Present;
+import io.sinkron.machine.cache.LoanMessage.Copy;
+import io.sinkron.spi.MemoryValue;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The time at which a value of a named cache was loaded, from which its refresh counts. A {@linkplain #FLAG flag} in the
+ * value's first byte says that its last eight bytes are that cluster time.
+ *
+ * <p>Earlier releases refuse a value with this flag. No member of such a release is left at {@link #LEVEL}, but its
+ * clients may be, so their members remove the time from all that they send them. Pure functions.
+ */
+@NullMarked
+public final class LoadTimes {
+    /** The feature level from which values have the time. */
+    public static final int LEVEL = FeatureLevel.V4;
+
+    /** The flag of a value that ends with the time of its load. */
+    public static final int FLAG = 4;
+
+    private LoadTimes() {}
+
+    /** Whether the value of a named cache has the time of its load. */
+    public static boolean isIn(Bytes value) {
+        return value.size() > Long.BYTES && (value.at(0) & FLAG) != 0;
+    }
+
+    /** Returns the time of a value that {@linkplain #isIn has it}. */
+    public static long of(Bytes value) {
+        return ByteBuffer.wrap(value.array()).getLong(value.size() - Long.BYTES);
+    }
+
+    /** Returns the value of a line as the releases before {@link #LEVEL} write it. */
+    static Bytes without(Bytes key, Bytes value) {
+        if (CacheKeys.generation(key) == 0 || !isIn(value)) {
+            return value;
+        }
+        byte[] bytes = Arrays.copyOf(value.array(), value.size() - Long.BYTES);
+        bytes[0] = (byte) (bytes[0] & ~FLAG);
+        return Bytes.wrap(bytes);
+    }
+
+    static Present without(Bytes key, Present present) {
+        return new Present(without(key, present.value()), present.version(), present.ttlMillis());
+    }
+
+    static Copy without(Copy copy) {
+        MemoryValue line = copy.value();
+        Bytes value = line.deleted() ? line.value() : without(copy.key(), line.value());
+        return new Copy(
+                copy.key(),
+                copy.loan(),
+                new MemoryValue(line.version(), line.deleted(), value, line.expiresAtMillis(), line.recent()));
+    }
+
+    static Answer without(Answer answer) {
+        if (answer instanceof Value read) {
+            Bytes value = without(read.key(), read.value());
+            return new Value(read.key(), value, read.version(), read.state(), read.hit(), read.expiresAtMillis());
+        } else if (answer instanceof Updated updated) {
+            return new Updated(
+                    updated.key(),
+                    updated.effect(),
+                    updated.value().map(value -> without(updated.key(), value)),
+                    updated.version(),
+                    updated.expiresAtMillis(),
+                    updated.repeated());
+        }
+        return answer;
+    }
+}
