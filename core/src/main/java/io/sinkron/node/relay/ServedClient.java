@@ -1,12 +1,14 @@
 package io.sinkron.node.relay;
 
 import io.sinkron.NodeId;
+import io.sinkron.machine.client.ClientMessage;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.node.Outputs;
 import io.sinkron.spi.Message;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** One connection of a client at its member. Mutable; changed by the classes of this package. */
 @NullMarked
@@ -50,11 +52,8 @@ final class ServedClient {
     /** When its last message arrived. */
     long heardNanos;
 
-    /** The applied index in the last status that it got. */
-    long statusIndex;
-
-    /** The members' numbers of clients in that status. */
-    Map<NodeId, Integer> statusClients = Map.of();
+    /** The last status that it got; null before its welcome. */
+    ClientMessage.@Nullable Status status;
 
     /** How many {@code Answered} messages it was sent. */
     long answers;

@@ -272,7 +272,8 @@ public final class ServedClients implements Outputs.Clients {
             }
         }
         for (ServedClient client : pinged) {
-            if (client.statusIndex != present.appliedIndex() || !client.statusClients.equals(present.clients())) {
+            // The sizes of the caches also change while the log stands still.
+            if (!present.equals(client.status)) {
                 tell(client, present, told);
             }
         }
@@ -284,8 +285,7 @@ public final class ServedClients implements Outputs.Clients {
 
     private static void tell(ServedClient client, ClientMessage.Status present, List<NodeEffect> told) {
         if (client.stage == ServedClient.Stage.SERVED || client.stage == ServedClient.Stage.LEAVING) {
-            client.statusIndex = present.appliedIndex();
-            client.statusClients = present.clients();
+            client.status = present;
             told.add(new NodeEffect.Tell(client.connection, present));
         }
     }
@@ -356,8 +356,7 @@ public final class ServedClients implements Outputs.Clients {
             served.put(client.id, client);
             load.clients(served.size());
             client.stage = ServedClient.Stage.SERVED;
-            client.statusIndex = present.appliedIndex();
-            client.statusClients = present.clients();
+            client.status = present;
             client.tell(new ClientMessage.Welcome(clusterId, host.clusterMillis(), present));
         }
     }

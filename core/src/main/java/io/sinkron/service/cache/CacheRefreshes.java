@@ -67,7 +67,8 @@ final class CacheRefreshes<K, V> {
                 || !open.add(read.key())) {
             return;
         }
-        Bytes claimed = Bytes.utf8(CLAIMS + Long.toHexString(XxHash64.hash(read.key().array(), 0)));
+        Bytes claimed =
+                Bytes.utf8(CLAIMS + Long.toHexString(XxHash64.hash(read.key().array(), 0)));
         long millis = parts.config().loadTimeout().plus(CLAIM_MARGIN).toMillis();
         var unused = ask(new Claim(claimed, millis, 0))
                 .thenCompose(answer -> {
@@ -130,7 +131,8 @@ final class CacheRefreshes<K, V> {
     /** Completes with false if the write was refused. */
     private CompletableFuture<Boolean> store(Value old, Optional<Bytes> loaded) {
         Updater renewal = (present, clusterMillis) -> {
-            if (present.filter(found -> isSame(found.value(), found.version(), old)).isEmpty()) {
+            if (present.filter(found -> isSame(found.value(), found.version(), old))
+                    .isEmpty()) {
                 return new Change.Keep();
             } else if (loaded.isEmpty()) {
                 return new Change.Remove();

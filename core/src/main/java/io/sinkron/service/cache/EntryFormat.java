@@ -180,7 +180,8 @@ final class EntryFormat<K, V> {
 
     /** Whether the bytes contain a time, so that they differ from those of a later load of the same value. */
     static boolean hasTime(Bytes stored) {
-        return LoadTimes.isIn(stored) || ((stored.at(0) & IDLE) != 0 && stored.buffer().getLong(1) != 0);
+        return LoadTimes.isIn(stored)
+                || ((stored.at(0) & IDLE) != 0 && stored.buffer().getLong(1) != 0);
     }
 
     /** Whether the loader has brought the value. */

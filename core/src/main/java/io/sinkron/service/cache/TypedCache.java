@@ -78,7 +78,8 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
                         .map(executor -> new Callbacks(lines.platform(), "sinkron-cache-" + config.name(), executor))
                         .orElse(lines.callbacks()),
                 config.name().isEmpty() ? new UnnamedLines(lines) : new CacheGeneration(config, lines, collector),
-                new EntryFormat<>(config, lines.maxValueBytes(), () -> lines.status().level()),
+                new EntryFormat<>(
+                        config, lines.maxValueBytes(), () -> lines.status().level()),
                 new UseCounters(config.name(), options.maxComputeNanos()));
         this.reads = new CacheReads<>(parts);
         this.writes = new CacheWrites<>(

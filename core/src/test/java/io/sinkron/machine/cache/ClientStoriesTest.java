@@ -84,9 +84,8 @@ class ClientStoriesTest {
             assertEquals(expected, old.lines().get(key).visible.value());
             Update look = new Update(
                     key,
-                    (present, millis) -> present.orElseThrow().value().equals(expected)
-                            ? new Change.Keep()
-                            : new Change.Remove(),
+                    (present, millis) ->
+                            present.orElseThrow().value().equals(expected) ? new Change.Keep() : new Change.Remove(),
                     100,
                     WRITE_THROUGH,
                     Optional.empty());

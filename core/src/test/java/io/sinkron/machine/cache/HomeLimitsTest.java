@@ -76,11 +76,18 @@ class HomeLimitsTest {
     @Test
     void aBackupBeyondTheNodesCapacityIsNotAcknowledgedUntilOthersAreReleased() {
         CacheMessage second = new CacheMessage.Backup(1, OTHER, value(1, 600_000));
-        assertEquals(1, from(SECOND, new CacheMessage.Backup(1, Replica.KEY, value(1, 2_000_000))).size());
-        assertEquals(1, from(SECOND, new CacheMessage.Backup(1, Replica.KEY, value(2, 600_000))).size());
+        assertEquals(
+                1,
+                from(SECOND, new CacheMessage.Backup(1, Replica.KEY, value(1, 2_000_000)))
+                        .size());
+        assertEquals(
+                1,
+                from(SECOND, new CacheMessage.Backup(1, Replica.KEY, value(2, 600_000)))
+                        .size());
         assertEquals(List.of(), from(THIRD, second));
         from(SECOND, new CacheMessage.BackupRelease(1, Replica.KEY, 2));
-        assertEquals(List.of(new CacheEffect.Send(THIRD, new CacheMessage.BackupAck(1, OTHER, 1))), from(THIRD, second));
+        assertEquals(
+                List.of(new CacheEffect.Send(THIRD, new CacheMessage.BackupAck(1, OTHER, 1))), from(THIRD, second));
     }
 
     @Test

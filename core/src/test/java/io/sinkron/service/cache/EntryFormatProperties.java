@@ -27,7 +27,9 @@ class EntryFormatProperties {
 
     private static EntryFormat<String, String> format(long idleMillis) {
         return new EntryFormat<>(
-                CacheConfig.builder("c").maxIdle(Duration.ofMillis(idleMillis)).build(), MAX_VALUE_BYTES, () -> FeatureLevel.HIGHEST);
+                CacheConfig.builder("c").maxIdle(Duration.ofMillis(idleMillis)).build(),
+                MAX_VALUE_BYTES,
+                () -> FeatureLevel.HIGHEST);
     }
 
     private static EntryFormat.Stored stored(

@@ -247,7 +247,8 @@ class EvictionPromisesTest {
     void hitsKeepAllEntriesThatAreInUse(Memory memory, boolean isClient) {
         three = new SimulatedNodes(memory);
         int node = isClient ? three.addClient() : 1;
-        CoherentCache<String, String> pages = open(0, CacheConfig.builder("pages").maxStoredBytes(200_000));
+        CoherentCache<String, String> pages =
+                open(0, CacheConfig.builder("pages").maxStoredBytes(200_000));
         CoherentCache<String, String> reader = open(node, CacheConfig.builder("pages"));
         repeat(0, 150, i -> pages.put("active-" + i, "session"));
         for (int round = 0; round < 50; round++) {
@@ -265,7 +266,8 @@ class EvictionPromisesTest {
     void aValueAboveTheBoundEndsItsOwnEntryAndNoOther(Memory memory, boolean isClient) {
         three = new SimulatedNodes(memory);
         int node = isClient ? three.addClient() : 1;
-        CoherentCache<String, String> pages = open(node, CacheConfig.builder("pages").maxStoredBytes(50_000));
+        CoherentCache<String, String> pages =
+                open(node, CacheConfig.builder("pages").maxStoredBytes(50_000));
         repeat(node, 4, i -> pages.put("page-" + i, PAGE));
         three.run(node, () -> {
             long version = pages.put("page-0", PAGE.repeat(5));

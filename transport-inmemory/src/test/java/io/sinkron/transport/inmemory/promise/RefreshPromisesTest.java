@@ -148,7 +148,11 @@ class RefreshPromisesTest {
     private void poll(List<Integer> users, Duration time) {
         for (long i = 0; i < time.toMillis() / 100; i++) {
             for (int user : users) {
-                three.run(user, () -> three.node(user).cache(CacheConfig.builder("rates").build()).get("EUR"));
+                three.run(
+                        user,
+                        () -> three.node(user)
+                                .cache(CacheConfig.builder("rates").build())
+                                .get("EUR"));
             }
             three.pass(Duration.ofMillis(100));
         }
