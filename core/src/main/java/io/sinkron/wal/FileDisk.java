@@ -281,6 +281,12 @@ public final class FileDisk implements Disk {
 
     /** A file over its channel. */
     private static final class ChannelFile implements File {
+        /**
+         * The most bytes in one call of the channel. The JDK copies them through direct memory, of which a container
+         * may have little, and each thread keeps the largest buffer that it has used.
+         */
+        private static final int PIECE_BYTES = 256 * 1024;
+
         private final Path path;
         private final FileChannel channel;
 
@@ -299,10 +305,11 @@ public final class FileDisk implements Disk {
             int total = 0;
             try {
                 while (into.hasRemaining()) {
-                    int read = channel.read(into, offset + total);
+                    int read = channel.read(nextPiece(into), offset + total);
                     if (read < 0) {
                         break;
                     }
+                    into.position(into.position() + read);
                     total += read;
                 }
                 return total;
@@ -316,11 +323,17 @@ public final class FileDisk implements Disk {
             long at = offset;
             try {
                 while (from.hasRemaining()) {
-                    at += channel.write(from, at);
+                    int written = channel.write(nextPiece(from), at);
+                    from.position(from.position() + written);
+                    at += written;
                 }
             } catch (IOException e) {
                 throw failed("write", at, e);
             }
+        }
+
+        private static ByteBuffer nextPiece(ByteBuffer bytes) {
+            return bytes.slice(bytes.position(), Math.min(bytes.remaining(), PIECE_BYTES));
         }
 
         @Override

@@ -16,6 +16,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
@@ -51,10 +53,15 @@ abstract class ServerFixture {
         return new HttpServer(
                 new InetSocketAddress("127.0.0.1", 0),
                 allocator,
-                Optional.empty(),
+                tls(),
                 limits,
                 this::handle,
                 () -> Map.of("Sinkron-Node", "test"));
+    }
+
+    /** Returns what makes the server's end of a TLS connection; empty for plain HTTP. */
+    Optional<Supplier<SSLEngine>> tls() {
+        return Optional.empty();
     }
 
     @AfterEach

@@ -20,7 +20,12 @@ public final class RawConnection implements AutoCloseable {
 
     /** Connects to a port of this machine. */
     public RawConnection(int port) throws IOException {
-        socket = new Socket(InetAddress.getByName("127.0.0.1"), port);
+        this(new Socket(InetAddress.getByName("127.0.0.1"), port));
+    }
+
+    /** Uses a socket that is connected, such as one with TLS. */
+    public RawConnection(Socket socket) throws IOException {
+        this.socket = socket;
         socket.setSoTimeout(TIMEOUT_MILLIS);
         socket.setTcpNoDelay(true);
         in = socket.getInputStream();

@@ -3,6 +3,7 @@ package io.sinkron.transport.netty;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.sinkron.transport.netty.memory.PacedWrites;
 import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
@@ -12,7 +13,7 @@ import java.util.zip.CRC32C;
  * shows its progress. Each connection has its own; all on the channel's event loop.
  */
 final class Packer {
-    /** Not larger than what a pooling allocator caches for its thread. */
+    /** The most bytes in one buffer. A buffer is on the heap until the socket is ready for it; see {@link PacedWrites}. */
     private static final int CHUNK_BYTES = 32 * 1024;
     /** Messages below this size are copied into the chunk; larger ones are written without a copy. */
     private static final int COPY_BYTES = 16 * 1024;
@@ -33,6 +34,7 @@ final class Packer {
         this.channel = channel;
         this.written = written;
         this.progress = progress;
+        channel.pipeline().addLast(new PacedWrites());
     }
 
     /** @param waitingBytes about how much is to be written, this message and those after it */
@@ -49,7 +51,7 @@ final class Packer {
         }
         if (chunk == null) {
             int capacity = copies ? (int) Math.min(CHUNK_BYTES, Math.max(needed, waitingBytes)) : needed;
-            chunk = channel.alloc().buffer(capacity, capacity);
+            chunk = Unpooled.wrappedBuffer(new byte[capacity]).clear();
         }
         Frame.writeHeader(chunk, crc, kind, first, ByteBuffer.wrap(bytes, offset, size));
         if (copies) {

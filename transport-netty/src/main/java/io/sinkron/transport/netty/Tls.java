@@ -6,9 +6,11 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslProvider;
 import io.sinkron.CertificateExpiry;
 import io.sinkron.pem.Expiries;
 import io.sinkron.pem.Pem;
+import io.sinkron.transport.netty.memory.HeapRecords;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -36,6 +38,12 @@ import org.slf4j.LoggerFactory;
 public final class Tls {
     private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
     private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
+
+    /**
+     * Netty would choose OpenSSL if an application has netty-tcnative on its class path. That provider can't use
+     * Ed25519 keys.
+     */
+    private static final SslProvider PROVIDER = SslProvider.JDK;
 
     /** The server name (SNI) that a client asks for. It travels in the clear, and so tells a member who is coming. */
     private static final String CLIENT_MARK = "client.sinkron.invalid";
@@ -101,15 +109,19 @@ public final class Tls {
             PrivateKey key = Pem.read(options.key()).keyOf(chain.get(0));
             List<X509Certificate> authorities = Pem.read(options.authority()).certificates();
             SslContext node = SslContextBuilder.forServer(key, chain)
+                    .sslProvider(PROVIDER)
                     .trustManager(authorities)
                     .clientAuth(ClientAuth.REQUIRE)
                     .protocols(PROTOCOLS)
                     .build();
-            SslContext web =
-                    SslContextBuilder.forServer(key, chain).protocols(PROTOCOLS).build();
+            SslContext web = SslContextBuilder.forServer(key, chain)
+                    .sslProvider(PROVIDER)
+                    .protocols(PROTOCOLS)
+                    .build();
             // Nodes are named by their ids, not by their hosts: the name in the certificate is compared with the id
             // instead.
             SslContext client = SslContextBuilder.forClient()
+                    .sslProvider(PROVIDER)
                     .keyManager(key, chain)
                     .trustManager(authorities)
                     .endpointIdentificationAlgorithm(null)
@@ -184,12 +196,12 @@ public final class Tls {
 
     /** The server's end of a connection between nodes: the other end must show a certificate. */
     SslHandler server(ByteBufAllocator allocator) {
-        return current().node().newHandler(allocator);
+        return HeapRecords.in(current().node().newHandler(allocator));
     }
 
     /** The client's end of a connection between nodes. */
     SslHandler client(ByteBufAllocator allocator) {
-        return current().client().newHandler(allocator);
+        return HeapRecords.in(current().client().newHandler(allocator));
     }
 
     /** A client's end of its connection to a member. */
@@ -203,7 +215,7 @@ public final class Tls {
 
     /** A member's end of a client's connection, with the handshake computed by the given threads. */
     SslHandler fromClient(ByteBufAllocator allocator, Executor handshaker) {
-        return forConnection(current().node().newHandler(allocator, handshaker));
+        return forConnection(HeapRecords.in(current().node().newHandler(allocator, handshaker)));
     }
 
     private static SslHandler forConnection(SslHandler handler) {
@@ -225,7 +237,11 @@ public final class Tls {
     /** Returns whether a connection's first bytes, two at least, begin a TLS handshake. */
     static boolean begins(ByteBuf first) {
         int at = first.readerIndex();
-        return first.getByte(at) == HANDSHAKE_RECORD && first.getByte(at + 1) == MAJOR_VERSION;
+        return begins(first.getByte(at), first.getByte(at + 1));
+    }
+
+    static boolean begins(byte first, byte second) {
+        return first == HANDSHAKE_RECORD && second == MAJOR_VERSION;
     }
 
     /** Returns whether a connection's first record claims to come from {@link #toMember}. */

@@ -2,6 +2,7 @@ package io.sinkron.transport.netty;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,6 +12,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.DecoderException;
+import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.sinkron.spi.Message.Lane;
 import io.sinkron.spi.VersionRange;
 import io.sinkron.spi.contract.Note;
@@ -100,6 +102,23 @@ class FrameDecoderProperties {
             assertInstanceOf(BadFrameException.class, e.getCause());
         }
         assertNull(decoder.readInbound());
+    }
+
+    @Example
+    void anIncompleteFrameKeepsNoBufferOfTheSocketAndOnlyAboutWhatHasArrived() {
+        EmbeddedChannel decoder = decoder();
+        ByteBuf read = Unpooled.directBuffer().writeBytes(pack(List.of(new byte[LIMIT / 2])), 0, 1_000);
+        decoder.writeInbound(read);
+        assertEquals(0, read.refCnt());
+        int held = decoder.pipeline().get(FrameDecoder.class).heldBytes();
+        assertTrue(held >= 1_000 && held <= 2_000, held + " bytes");
+    }
+
+    @Example
+    void theEndOfTlsClosesTheConnection() {
+        EmbeddedChannel decoder = decoder();
+        decoder.pipeline().fireUserEventTriggered(SslCloseCompletionEvent.SUCCESS);
+        assertFalse(decoder.isOpen());
     }
 
     @Example

@@ -1,0 +1,90 @@
+package io.sinkron.transport.netty.memory;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.PendingWriteQueue;
+import java.nio.channels.ClosedChannelException;
+
+/**
+ * Hands bytes to the socket in small portions, each after the socket has taken the one before. Netty copies all that it
+ * is given into direct memory at once, so the rest waits here, and still counts for the channel's writability.
+ *
+ * <p>A failed write closes the channel, because the stream has a hole from then on. Netty closes it by itself only if
+ * the socket has failed, and not if TLS has ended or no memory was left.
+ *
+ * <p>Each connection has its own instance, which stands between the handler of TLS and those that write.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // each write has a promise of its own
+public final class PacedWrites extends ChannelOutboundHandlerAdapter {
+    private static final int PIECE_BYTES = 32 * 1024;
+    private static final int PORTION_BYTES = 2 * PIECE_BYTES;
+
+    @SuppressWarnings("NullAway.Init") // Netty calls handlerAdded first
+    private PendingWriteQueue waiting;
+
+    /** The bytes that were handed on, and that the socket has not taken yet. */
+    private int passedBytes;
+
+    private boolean isPassing;
+
+    /** Creates the handler of one connection. */
+    public PacedWrites() {}
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+        waiting = new PendingWriteQueue(ctx);
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext ctx) {
+        waiting.removeAndFailAll(new ClosedChannelException());
+    }
+
+    @Override
+    public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+        ByteBuf bytes = (ByteBuf) message;
+        while (bytes.readableBytes() > PIECE_BYTES) {
+            waiting.add(bytes.readRetainedSlice(PIECE_BYTES), ctx.newPromise());
+        }
+        waiting.add(bytes, promise.unvoid());
+    }
+
+    @Override
+    public void flush(ChannelHandlerContext ctx) {
+        // A socket with room completes a write during the flush, and the write's listener calls this method again.
+        if (isPassing) {
+            return;
+        }
+        isPassing = true;
+        try {
+            while (mayPass()) {
+                while (mayPass()) {
+                    passNext(ctx);
+                }
+                ctx.flush();
+            }
+        } finally {
+            isPassing = false;
+        }
+    }
+
+    private boolean mayPass() {
+        return passedBytes < PORTION_BYTES && !waiting.isEmpty();
+    }
+
+    private void passNext(ChannelHandlerContext ctx) {
+        int size = ((ByteBuf) waiting.current()).readableBytes();
+        passedBytes += size;
+        waiting.removeAndWrite().addListener(written -> {
+            passedBytes -= size;
+            if (written.isSuccess()) {
+                flush(ctx);
+            } else {
+                ctx.close();
+                waiting.removeAndFailAll(written.cause());
+            }
+        });
+    }
+}
