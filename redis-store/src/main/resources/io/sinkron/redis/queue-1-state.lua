@@ -5,6 +5,8 @@
 -- Redis' own), the budget, whether there are enqueues, how many queues there are, the cluster's feature level; then for each queue the caller's epoch, the caller's
 -- name and turn, how many arguments follow, and those: a letter for each operation and what READ expects.
 --
+-- Lua lets a function use 60 names from outside itself, and defineIndexed() is one function. So values that belong together share a table.
+--
 -- A message is known by its key: its sequence as twelve hexadecimal digits, so that equal scores sort by sequence.
 
 local pack, unpackStruct = struct.pack, struct.unpack
@@ -81,9 +83,10 @@ local acked         -- how many were acknowledged
 local firstClean    -- the sequence from which on no delivery has ended without an ack; 0 while that isn't recorded
 local newest, inNewest -- the number of the newest bucket, and how many messages of it are stored
 local runFirst, runSize, open, openDue, isBare, opened -- see part 2
-local dead, paused, visibility, maxDeliveries, maxLength, retention, deadLetter, graveyard, incoming
+local settings = {} -- the values of SETTINGS: paused, dead, visibility, maxDeliveries, maxLength, retention, deadLetter, graveyard
+local incoming      -- the last value of SETTINGS
+local hasChanged    -- whether a value of SETTINGS has changed
 local drops         -- nil, or how many messages this call has dropped for lack of a dead-letter queue, for each cause of DroppedMessages
-local hasChanged    -- whether one of these settings has
 
 -- The field `bytes` of META, while the queue has a bound of bytes: that bound, the bytes of its messages, and how far these are counted. Other queues don't
 -- pay for the count, so it begins with the bound: stage 1 counts the buckets from `from` on, stage 2 the moves behind that sequence, and 0 is done.
@@ -127,7 +130,8 @@ end
 
 local function forget()
   exists, mark, sequence, acked, inNewest, runFirst, runSize, open, openDue, isBare, firstClean = false, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0
-  dead, paused, visibility, maxDeliveries, maxLength, retention, deadLetter, graveyard, incoming = 0, false, 30000, 16, 0, 0, '', '', ''
+  settings.dead, settings.paused, settings.visibility, settings.maxDeliveries = 0, false, 30000, 16
+  settings.maxLength, settings.retention, settings.deadLetter, settings.graveyard, incoming = 0, 0, '', '', ''
   dedup.window, dedup.forgotten = DAY, 0
   bytes.load(false)
 end
@@ -236,8 +240,9 @@ local function begin()
     -- Earlier builds wrote fewer values, and zeros mean what they did.
     local state = #stored[3] < STATE_BYTES and stored[3] .. string.rep('\0', STATE_BYTES) or stored[3]
     mark, sequence, acked, inNewest, runFirst, runSize, open, openDue, isBare, firstClean = unpackStruct(STATE, state)
-    paused, dead, visibility, maxDeliveries, maxLength, retention, deadLetter, graveyard, incoming = unpackStruct(SETTINGS, stored[4])
-    paused, fenceCaller = paused == 1, nil
+    settings.paused, settings.dead, settings.visibility, settings.maxDeliveries, settings.maxLength,
+      settings.retention, settings.deadLetter, settings.graveyard, incoming = unpackStruct(SETTINGS, stored[4])
+    settings.paused, fenceCaller = settings.paused == 1, nil
     bytes.load(stored[7])
     dedup.window, dedup.forgotten = DAY, 0
     if stored[5] then
@@ -290,8 +295,8 @@ local function saveMeta()
     change('state', state)
     if hasChanged or not stored[4] then
       change('settings', pack(
-        SETTINGS, paused and 1 or 0, dead, visibility, maxDeliveries, maxLength, retention, #deadLetter, deadLetter, #graveyard, graveyard, #incoming,
-        incoming) .. SPACE)
+        SETTINGS, settings.paused and 1 or 0, settings.dead, settings.visibility, settings.maxDeliveries, settings.maxLength, settings.retention,
+        #settings.deadLetter, settings.deadLetter, #settings.graveyard, settings.graveyard, #incoming, incoming) .. SPACE)
     end
   elseif stored[4] then
     write('HDEL', META, 'state', 'settings')

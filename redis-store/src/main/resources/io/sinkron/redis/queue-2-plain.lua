@@ -99,14 +99,14 @@ local function plainEnqueues()
 end
 
 function PLAIN.E(now)
-  if isFull or retention > 0 or bytes.most > 0 then
+  if isFull or settings.retention > 0 or bytes.most > 0 then
     return false
   end
   local behind, total, keys, keyed = plainEnqueues()
   if total == 0 or not fitsRun(sequence + 1, total) then
     return false
   end
-  if maxLength > 0 and call('HLEN', PREFIX .. 'body') + call('HLEN', PREFIX .. 'moves') + total > maxLength then
+  if settings.maxLength > 0 and call('HLEN', PREFIX .. 'body') + call('HLEN', PREFIX .. 'moves') + total > settings.maxLength then
     return false
   end
   local known = keyed > 0 and call('HMGET', PREFIX .. 'requests', unpack(keys, 1, keyed))
@@ -152,7 +152,7 @@ end
 -- `due` is the first time in the indexes. A reply: 'r', next due, whether there are moves, when the deliveries end, the first sequence, the messages.
 local function receivePlain(now, due, moves)
   due = open > 0 and openDue < due and openDue or due
-  if paused or due <= now then
+  if settings.paused or due <= now then
     return false
   end
   local arguments, behind, total = ARGUMENTS, at, 0
@@ -187,7 +187,7 @@ local function receivePlain(now, due, moves)
   local taken, size = 0, opened and opened[1] and #opened or 0
   while at < behind do
     local itsVisibility, nonce, upTo = arguments[at + 2] + 0, arguments[at + 4], taken + arguments[at + 1]
-    local ends = now + (itsVisibility > 0 and itsVisibility or visibility)
+    local ends = now + (itsVisibility > 0 and itsVisibility or settings.visibility)
     upTo = upTo < total and upTo or total
     if firstClean == 0 and arguments[at + 6] ~= '' then
       firstClean = 1

@@ -41,20 +41,20 @@ end
 
 -- Ends a delivery without an acknowledgement. A failure has been counted before.
 local function finish(k, m, now, delay, isDead, reason, keptClaim)
-  local hasFailed = maxDeliveries > 0 and m.failures >= maxDeliveries
-  local isPoison = maxDeliveries > 0 and m.deliveries >= maxDeliveries + EXTRA_DELIVERIES
+  local hasFailed = settings.maxDeliveries > 0 and m.failures >= settings.maxDeliveries
+  local isPoison = settings.maxDeliveries > 0 and m.deliveries >= settings.maxDeliveries + EXTRA_DELIVERIES
   if not (isDead or hasFailed or isPoison) then
     giveBack(k, m, now, delay, keptClaim)
     return
   end
-  dead, hasChanged = dead + 1, true
-  local message = deadLetter ~= '' and weighed(call('HGET', BODY, k))
+  settings.dead, hasChanged = settings.dead + 1, true
+  local message = settings.deadLetter ~= '' and weighed(call('HGET', BODY, k))
   remove(k, m, 'F')
   if message then
     local cause = isDead and 'rejected' or hasFailed and 'max-deliveries' or 'consumers-lost'
     bytes.add(#message, 1)
     addMoves({ k, message }, '', reason ~= '' and reason or cause)
-  elseif deadLetter == '' then
+  elseif settings.deadLetter == '' then
     local cause = isDead and 1 or hasFailed and 2 or 3
     drops = drops or { 0, 0, 0 }
     drops[cause] = drops[cause] + 1
@@ -159,7 +159,7 @@ end
 -- Whether a ready message may have crashed a consumer, by its delivery record. It has a claim only after a timeout.
 local function isSuspect(record)
   local deliveries, failures, _, _, claim, _, _, marks = unpackStruct(DELIVERY, record)
-  return marks - NO_MARKS >= MARKED or deliveries - failures >= 2 or claim ~= '' and (failures >= 2 or failures + 1 == maxDeliveries)
+  return marks - NO_MARKS >= MARKED or deliveries - failures >= 2 or claim ~= '' and (failures >= 2 or failures + 1 == settings.maxDeliveries)
 end
 
 -- Returns the keys that were taken out of READY, from that one on.
@@ -219,7 +219,7 @@ local function receiveAll(receives, now)
   local isCalm = false -- whether nothing is due; deliveries that begin now don't change that
   for i = 1, #receives do
     local receive = receives[i]
-    local untilMillis = now + (receive.visibility > 0 and receive.visibility or visibility)
+    local untilMillis = now + (receive.visibility > 0 and receive.visibility or settings.visibility)
     local delivered, left, rest, untilText = {}, receive.room, 0, text(untilMillis)
     local hasSuspect = false
     if firstClean == 0 and receive.kind ~= '' then
@@ -232,7 +232,7 @@ local function receiveAll(receives, now)
     end
     if rest == 0 then
       rest = -1
-      while not paused and left > 0 do
+      while not settings.paused and left > 0 do
         if next > #keys then
           if isSpent(taken) then
             rest = 0

@@ -186,8 +186,8 @@ end
 
 -- Returns the refusal of so many more messages and bytes; false if they fit.
 local function refusalOf(more, moreBytes)
-  if maxLength > 0 and call('HLEN', BODY) + call('HLEN', MOVES) + more > maxLength then
-    return { 'f', maxLength }
+  if settings.maxLength > 0 and call('HLEN', BODY) + call('HLEN', MOVES) + more > settings.maxLength then
+    return { 'f', settings.maxLength }
   end
   return bytes.most > 0 and bytes.used + moreBytes > bytes.most and { 'b', bytes.most }
 end
@@ -232,7 +232,7 @@ local function enqueueAll(requests, now)
   for i = 1, #requests do
     answers[i] = enqueue(requests[i], known, coming, tags, now)
   end
-  place(coming, tags, now, retention)
+  place(coming, tags, now, settings.retention)
   local remembered = {}
   for i = 1, #requests do
     local request = requests[i]
@@ -306,7 +306,7 @@ local function enqueuePart(request, offset, isLast, now)
   exists, mark, sequence = true, now, behind
   if fresh > 0 then
     write('PERSIST', INCOMING)
-    incoming, hasChanged = pack(WAITING, now, retention, delayed) .. request.tag, true
+    incoming, hasChanged = pack(WAITING, now, settings.retention, delayed) .. request.tag, true
   end
   if request.key ~= '' then
     remember({ request.key, memoryOf(request.key, request.fingerprint, items, now) }, behind - fresh, now)
@@ -330,8 +330,8 @@ READ.S = function()
       bytes.countAnew(1)
     end
     exists, hasChanged, mark = true, true, now
-    visibility, maxDeliveries, maxLength, retention, deadLetter = v, d, l, r, q
-    graveyard = q ~= '' and q or graveyard
+    settings.visibility, settings.maxDeliveries, settings.maxLength, settings.retention, settings.deadLetter = v, d, l, r, q
+    settings.graveyard = q ~= '' and q or settings.graveyard
     return 's'
   end
 end

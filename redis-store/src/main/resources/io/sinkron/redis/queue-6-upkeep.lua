@@ -5,7 +5,7 @@ local function sweep(limit, now)
   pruneDedups(now, max(0, limit))
   pruneRequests(now, max(0, limit))
   local rest = touch(now, limit)
-  return { 'W', paused and 0 or call('ZCARD', READY) + runSize, nextDue(now), hasMoves(), rest > 0 and rest or -1 }
+  return { 'W', settings.paused and 0 or call('ZCARD', READY) + runSize, nextDue(now), hasMoves(), rest > 0 and rest or -1 }
 end
 
 -- Shows the values of keys from an offset on, as many as the budget allows; where to go on, -1 if all were shown.
@@ -140,8 +140,9 @@ local function stats(now)
   end
   local leaving = call('HLEN', MOVES)
   return {
-    'T', call('ZCARD', READY) + call('ZCARD', HELD) + runSize, call('ZCARD', DELAYED) + leaving, leaving, call('ZCARD', FLIGHT), dead, sequence,
-    acked, age, paused and 1 or 0, visibility, maxDeliveries, maxLength, retention, deadLetter, dedup.window, bytes.most
+    'T', call('ZCARD', READY) + call('ZCARD', HELD) + runSize, call('ZCARD', DELAYED) + leaving, leaving, call('ZCARD', FLIGHT), settings.dead, sequence,
+    acked, age, settings.paused and 1 or 0, settings.visibility, settings.maxDeliveries, settings.maxLength, settings.retention,
+    settings.deadLetter, dedup.window, bytes.most
   }
 end
 
@@ -264,7 +265,7 @@ local function takeMoves(behind, limit, from)
     shown[#shown + 1] = keys[i]
     shown[#shown + 1] = move
   end)
-  return { 'M', shown, next, sub(graveyard, 2) }
+  return { 'M', shown, next, sub(settings.graveyard, 2) }
 end
 
 -- An id is the message's key and its tag.
@@ -342,7 +343,7 @@ end
 READ.H = function()
   local value = argument() == '1'
   return function()
-    paused, hasChanged = value, true
+    settings.paused, hasChanged = value, true
     return 'd'
   end
 end
