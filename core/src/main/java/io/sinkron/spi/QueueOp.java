@@ -28,8 +28,19 @@ public sealed interface QueueOp {
      * Creates the queue or replaces its settings.
      *
      * @param settings the settings; they replace all earlier ones
+     * @param isOnlyIfAbsent whether a queue that exists keeps its settings. The answer is {@link QueueAnswer.Done} then.
+     *     Only for a store whose {@link QueueStore#highestLevel} is 4 or more
      */
-    record Configure(QueueSettings settings) implements QueueOp {}
+    record Configure(QueueSettings settings, boolean isOnlyIfAbsent) implements QueueOp {
+        /**
+         * Creates the operation that also replaces the settings of a queue that exists.
+         *
+         * @param settings the settings; they replace all earlier ones
+         */
+        public Configure(QueueSettings settings) {
+            this(settings, false);
+        }
+    }
 
     /**
      * Stores messages, all or none, creating the queue if need be. Refused with {@link QueueAnswer.QueueFull} if they don't all fit.
@@ -37,19 +48,60 @@ public sealed interface QueueOp {
      * @param messages 1 to 1 000
      * @param remember with it, a repetition gets the first answer and no second effect
      * @param nonce 16 random bytes; part of the message ids
+     * @param kind how the messages relate to those in the queue
      */
-    record Enqueue(List<NewMessage> messages, Optional<Remember> remember, Bytes nonce) implements QueueOp {
+    record Enqueue(List<NewMessage> messages, Optional<Remember> remember, Bytes nonce, Kind kind) implements QueueOp {
         /**
          * Makes an immutable copy.
          *
          * @param messages 1 to 1 000
          * @param remember with it, a repetition gets the first answer and no second effect
          * @param nonce 16 random bytes
+         * @param kind how the messages relate to those in the queue
+         * @throws IllegalArgumentException if the messages don't suit {@link Kind#LATEST}
          */
         public Enqueue {
             messages = List.copyOf(messages);
             Objects.requireNonNull(remember, "remember");
             Objects.requireNonNull(nonce, "nonce");
+            if (Objects.requireNonNull(kind, "kind") == Kind.LATEST
+                    && (messages.size() != 1
+                            || messages.get(0).group().isEmpty()
+                            || messages.get(0).dedupId().isPresent())) {
+                throw new IllegalArgumentException(
+                        "an enqueue of the kind LATEST takes one message, with a group and without a deduplication id");
+            }
+        }
+
+        /**
+         * Creates a {@link Kind#PLAIN} enqueue.
+         *
+         * @param messages 1 to 1 000
+         * @param remember with it, a repetition gets the first answer and no second effect
+         * @param nonce 16 random bytes
+         */
+        public Enqueue(List<NewMessage> messages, Optional<Remember> remember, Bytes nonce) {
+            this(messages, remember, nonce, Kind.PLAIN);
+        }
+
+        /**
+         * How new messages relate to those in the queue. A store whose {@link QueueStore#highestLevel} is below 4 gets
+         * only {@link #PLAIN} enqueues.
+         */
+        public enum Kind {
+            /** Adds the messages. */
+            PLAIN,
+            /**
+             * Adds one message as the latest <em>version</em> of its group, and removes the version that is ready or
+             * delayed. A version that is in flight is removed when it would return to the queue. The group's other
+             * messages stay. The new version may use the room of the one that it replaces.
+             */
+            LATEST,
+            /**
+             * Adds messages that a full queue redrives. Messages that are leaving this queue don't count towards its
+             * bounds, because they may be waiting for the room that this move frees.
+             */
+            EXCHANGE
         }
     }
 
@@ -136,7 +188,7 @@ public sealed interface QueueOp {
      * @param deadLetter whether they are dead at once
      * @param reason for the dead letter's header
      * @param isPostponed whether their consumer has put them off: they count neither as delivered nor as failed, and never
-     *     die of it. Only for a store whose {@link QueueStore#highestLevel} is 3 or more
+     *     die of it. From feature level 4 on they lose their place, except in their group. Only for a store whose {@link QueueStore#highestLevel} is 3 or more
      */
     record Nack(List<String> receipts, long delayMillis, boolean deadLetter, String reason, boolean isPostponed)
             implements QueueOp {
@@ -394,7 +446,7 @@ public sealed interface QueueOp {
      *
      * @param rank for ready messages 9 minus the priority; else when the delay or the delivery ends, in milliseconds, and {@link #MOVING} for a message
      *     on its way to another queue
-     * @param sequence the number of the message in its queue
+     * @param sequence the number of the message in its queue. A postponed message has a new one while it is ready
      */
     record Place(long rank, long sequence) {
         /** The rank of messages that wait for another queue: behind all times. */

@@ -8,6 +8,7 @@ import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueOp.Receive.Kind;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -51,6 +52,11 @@ public final class QueueOpWire {
     // From feature level 3 on.
     private static final int POSTPONE = 22;
 
+    // From feature level 4 on.
+    private static final int ENQUEUE_LATEST = 23;
+    private static final int ENQUEUE_EXCHANGE = 24;
+    private static final int CONFIGURE_IF_ABSENT = 25;
+
     /** Precedes a deduplication window in settings, from feature level 2 on. No visibility timeout has this value. */
     private static final int HAS_WINDOW = 0;
 
@@ -66,7 +72,12 @@ public final class QueueOpWire {
     /** Writes an operation, its kind first. */
     public static void write(WireWriter out, QueueOp op) {
         if (op instanceof QueueOp.Enqueue o) {
-            out.u8(ENQUEUE);
+            out.u8(
+                    switch (o.kind()) {
+                        case PLAIN -> ENQUEUE;
+                        case LATEST -> ENQUEUE_LATEST;
+                        case EXCHANGE -> ENQUEUE_EXCHANGE;
+                    });
             out.list(o.messages(), QueueOpWire::writeMessage);
             writeRemember(out, o.remember());
             out.bytes(o.nonce());
@@ -88,7 +99,7 @@ public final class QueueOpWire {
             out.u8(EXTEND).list(o.receipts(), WireWriter::text);
             out.varint(o.visibilityMillis());
         } else if (op instanceof QueueOp.Configure o) {
-            writeSettings(out.u8(CONFIGURE), o.settings());
+            writeSettings(out.u8(o.isOnlyIfAbsent() ? CONFIGURE_IF_ABSENT : CONFIGURE), o.settings());
         } else if (op instanceof QueueOp.ReturnConsumer o) {
             out.u8(RETURN_CONSUMER).text(o.consumer());
         } else if (op instanceof QueueOp.Sweep o) {
@@ -129,9 +140,10 @@ public final class QueueOpWire {
         int kind = in.u8();
         return switch (kind) {
             case CLAIM -> new QueueOp.Claim();
-            case CONFIGURE -> new QueueOp.Configure(readSettings(in));
-            case ENQUEUE ->
-                new QueueOp.Enqueue(in.list(MIN_MESSAGE_BYTES, QueueOpWire::readMessage), readRemember(in), in.bytes());
+            case CONFIGURE, CONFIGURE_IF_ABSENT -> new QueueOp.Configure(readSettings(in), kind == CONFIGURE_IF_ABSENT);
+            case ENQUEUE -> readEnqueue(in, QueueOp.Enqueue.Kind.PLAIN);
+            case ENQUEUE_LATEST -> readEnqueue(in, QueueOp.Enqueue.Kind.LATEST);
+            case ENQUEUE_EXCHANGE -> readEnqueue(in, QueueOp.Enqueue.Kind.EXCHANGE);
             case RECEIVE -> readReceive(in, Kind.PLAIN);
             case RECEIVE_SUSPECTS_ALONE -> readReceive(in, Kind.SUSPECTS_ALONE);
             case RECEIVE_RESERVING -> readReceive(in, Kind.RESERVING);
@@ -155,6 +167,16 @@ public final class QueueOpWire {
             case RESCHEDULE -> new QueueOp.Reschedule(in.text(), in.signed());
             default -> throw in.malformed("no queue operation has the kind " + kind);
         };
+    }
+
+    private static QueueOp readEnqueue(WireReader in, QueueOp.Enqueue.Kind kind) throws MalformedMessageException {
+        List<NewMessage> messages = in.list(MIN_MESSAGE_BYTES, QueueOpWire::readMessage);
+        Optional<QueueOp.Remember> remember = readRemember(in);
+        try {
+            return new QueueOp.Enqueue(messages, remember, in.bytes(), kind);
+        } catch (IllegalArgumentException e) {
+            throw in.malformed(e.getMessage());
+        }
     }
 
     private static QueueOp readReceive(WireReader in, Kind kind) throws MalformedMessageException {

@@ -504,9 +504,14 @@ public final class QueueWire {
         private static final int SHARED = 46;
         private static final int HASHED_IDS = 47;
 
-        // The flags of a queue; the second one from feature level 2 on.
+        // The flags of a queue; the second one from feature level 2 on, and the third from level 4 on.
         private static final int PAUSED = 1;
         private static final int HAS_FIRST_CLEAN = 2;
+        private static final int HAS_TURNS = 4;
+
+        // The flags that feature level 4 adds to a stored message's priority.
+        private static final int VERSION = 0x10;
+        private static final int HAS_TURN = 0x80;
 
         private QueueSnapshotWire() {}
 
@@ -567,11 +572,16 @@ public final class QueueWire {
         private static void writeContents(WireWriter out, QueueSnapshot.Contents contents) {
             QueueOpWire.writeSettings(out, contents.settings());
             out.text(contents.deadLetterQueue());
-            out.u8((contents.paused() ? PAUSED : 0) | (contents.firstClean() != 0 ? HAS_FIRST_CLEAN : 0));
+            out.u8((contents.paused() ? PAUSED : 0)
+                    | (contents.firstClean() != 0 ? HAS_FIRST_CLEAN : 0)
+                    | (contents.turns() != 0 ? HAS_TURNS : 0));
             out.varint(contents.timeMillis()).varint(contents.sequence());
             out.varint(contents.dead()).varint(contents.acked());
             if (contents.firstClean() != 0) {
                 out.varint(contents.firstClean());
+            }
+            if (contents.turns() != 0) {
+                out.varint(contents.turns());
             }
         }
 
@@ -605,7 +615,7 @@ public final class QueueWire {
             QueueSettings settings = QueueOpWire.readSettings(in);
             String deadLetterQueue = in.text();
             int flags = in.u8();
-            if (flags > (PAUSED | HAS_FIRST_CLEAN)) {
+            if (flags > (PAUSED | HAS_FIRST_CLEAN | HAS_TURNS)) {
                 throw in.malformed("a queue has the unknown flags " + flags);
             }
             return new QueueSnapshot.Contents(
@@ -617,6 +627,7 @@ public final class QueueWire {
                     natural(in, "dead"),
                     natural(in, "acked"),
                     (flags & HAS_FIRST_CLEAN) == 0 ? 0 : in.varint("first clean sequence", 1, Long.MAX_VALUE),
+                    (flags & HAS_TURNS) == 0 ? 0 : in.varint("turns", 1, Long.MAX_VALUE),
                     List.of(),
                     QueueSnapshot.Memory.EMPTY,
                     List.of());
@@ -625,7 +636,12 @@ public final class QueueWire {
         private static void writeMessage(WireWriter out, QueueSnapshot.Message message) {
             out.text(message.id()).varint(message.sequence()).bytes(message.body());
             QueueOpWire.writeHeaders(out, message.headers());
-            out.u8(message.priority() | (message.isReserved() ? RESERVED : 0) | (message.isMarked() ? SUSPECT : 0));
+            boolean hasTurn = message.turn() != message.sequence();
+            out.u8(message.priority()
+                    | (message.isReserved() ? RESERVED : 0)
+                    | (message.isMarked() ? SUSPECT : 0)
+                    | (message.isVersion() ? VERSION : 0)
+                    | (hasTurn ? HAS_TURN : 0));
             out.optionalText(message.group());
             out.varint(message.enqueuedMillis()).varint(message.expiresMillis());
             out.u8(QueueOpWire.stateCode(message.state())).varint(message.dueMillis());
@@ -633,6 +649,17 @@ public final class QueueWire {
                     .varint(message.failures())
                     .text(message.receipt())
                     .text(message.consumer());
+            if (hasTurn) {
+                out.varint(message.turn());
+            }
+        }
+
+        private static long readTurn(WireReader in, long sequence) throws MalformedMessageException {
+            long turn = natural(in, "turn");
+            if (turn == sequence) {
+                throw in.malformed("a turn that equals its message's sequence is written out");
+            }
+            return turn;
         }
 
         private static QueueSnapshot.Message readMessage(WireReader in) throws MalformedMessageException {
@@ -646,7 +673,7 @@ public final class QueueWire {
                     sequence,
                     body,
                     headers,
-                    QueueOpWire.priority(flagged & ~(RESERVED | SUSPECT), in),
+                    QueueOpWire.priority(flagged & ~(RESERVED | SUSPECT | VERSION | HAS_TURN), in),
                     in.optionalText(),
                     natural(in, "time"),
                     natural(in, "expiry"),
@@ -657,7 +684,9 @@ public final class QueueWire {
                     in.text(),
                     in.text(),
                     (flagged & RESERVED) != 0,
-                    (flagged & SUSPECT) != 0);
+                    (flagged & SUSPECT) != 0,
+                    (flagged & VERSION) != 0,
+                    (flagged & HAS_TURN) == 0 ? sequence : readTurn(in, sequence));
         }
 
         private static void writeRequest(WireWriter out, QueueSnapshot.Request request) {

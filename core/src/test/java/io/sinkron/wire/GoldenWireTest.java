@@ -42,6 +42,7 @@ import io.sinkron.spi.MemoryValue;
 import io.sinkron.spi.Message;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
+import io.sinkron.spi.QueueOp;
 import io.sinkron.wire.ImageWire.AnswerWire;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -51,6 +52,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -84,6 +86,17 @@ class GoldenWireTest {
                     new NewMessage(
                             Bytes.utf8("body"), Map.of("a", "b"), 5, 6, 7, Optional.of("dedup"), Optional.of("group")),
                     NewMessage.of(Bytes.EMPTY));
+
+    @BeforeEach
+    void addAnEnqueueOfTheLatestVersion() {
+        // The first sample has two messages, which this kind refuses.
+        List<Object> enqueues = all(QueueOp.Enqueue.class);
+        NewMessage version =
+                new NewMessage(Bytes.utf8("body"), Map.of(), 4, 5, 0, Optional.empty(), Optional.of("key"));
+        enqueues.add(new QueueOp.Enqueue(
+                List.of(version), Optional.empty(), Bytes.utf8("nonce"), QueueOp.Enqueue.Kind.LATEST));
+        samples.with(QueueOp.Enqueue.class, enqueues.toArray());
+    }
 
     @Test
     void messages() throws Exception {

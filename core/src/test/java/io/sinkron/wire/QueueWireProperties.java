@@ -9,6 +9,7 @@ import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.image.ImageWalk.ImageRecord;
 import io.sinkron.machine.image.ImageWalk.ImageSink;
 import io.sinkron.machine.lock.LockAnswer;
@@ -58,6 +59,10 @@ class QueueWireProperties {
                 tables.execute(name, 3, List.of(new QueueOp.Claim()), now);
             }
             QueueScript script = new QueueScript();
+            if (seed % 2 == 0) {
+                tables.raiseLevel(FeatureLevel.HIGHEST);
+                script.raiseToLevelFour();
+            }
             for (int i = 0; i < 60; i++) {
                 now += random.nextInt(200);
                 QueueOp op = script.next(random.nextInt(100), random.nextInt(1_000), random.nextInt(1_000));
@@ -145,6 +150,7 @@ class QueueWireProperties {
     void restoredTablesBehaveLikeTheOriginals(@ForAll long seed) {
         QueueTables tables = new Samples(seed).tables;
         QueueTables restored = new QueueTables();
+        restored.raiseLevel(tables.snapshot().level());
         tables.beginImage(new ImageSink() {
             @Override
             public void write(ImageRecord record) {

@@ -92,6 +92,7 @@ final class QueueArguments {
             code('C');
         } else if (op instanceof QueueOp.Configure configure) {
             configure(configure.settings());
+            flag(configure.isOnlyIfAbsent());
         } else {
             administer(op, position);
         }
@@ -166,13 +167,18 @@ final class QueueArguments {
                 .map(r -> ByteBuffer.allocate(8).putLong(r.fingerprint()).array())
                 .orElse(NONE));
         boolean hasDedups = false;
-        boolean isPlain = isWhole;
+        boolean isPlain = isWhole && op.kind() == QueueOp.Enqueue.Kind.PLAIN;
         for (NewMessage message : part) {
             hasDedups |= message.dedupId().isPresent();
             isPlain &= StoredMessage.isPlain(message);
         }
-        text(isPlain ? "p" : !hasDedups ? "" : QueueTable.isMove(op) ? "m" : "d")
-                .number(part.size());
+        String ofMessages = isPlain ? "p" : !hasDedups ? "" : QueueTable.isMove(op) ? "m" : "d";
+        String ofEnqueue = switch (op.kind()) {
+            case PLAIN -> "";
+            case LATEST -> "l";
+            case EXCHANGE -> "x";
+        };
+        text(ofMessages + ofEnqueue).number(part.size());
         for (NewMessage message : part) {
             add(isPlain ? StoredMessage.plain(tag, message) : StoredMessage.incoming(message));
         }

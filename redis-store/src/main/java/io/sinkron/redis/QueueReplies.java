@@ -26,7 +26,7 @@ final class QueueReplies {
     /** A delivered message in a reply: key, content, deliveries, failures. */
     private static final int DELIVERED_FIELDS = 4;
 
-    /** A message in a reply that is looked at: as a delivered one, and when it is due. */
+    /** A message in a reply that is looked at: as a delivered one, and when it is due, or its turn if it is ready. */
     private static final int SEEN_FIELDS = 5;
 
     private final String queue;
@@ -221,10 +221,14 @@ final class QueueReplies {
         List<?> shown = (List<?>) reply.get(1);
         for (int i = 0; i < shown.size(); i += SEEN_FIELDS) {
             String key = text(shown, i);
-            Delivery message = delivery(shown, i, "", number(shown, i + 4));
-            long rank = op.state() == MessageState.READY ? 9 - message.priority() : message.visibleUntilMillis();
+            boolean isReady = op.state() == MessageState.READY;
+            long dueOrTurn = number(shown, i + 4);
+            Delivery message = delivery(shown, i, "", isReady ? 0 : dueOrTurn);
             found.add(message);
-            places.add(new QueueOp.Place(rank, sequence(key)));
+            places.add(
+                    isReady
+                            ? new QueueOp.Place(9 - message.priority(), dueOrTurn)
+                            : new QueueOp.Place(dueOrTurn, sequence(key)));
         }
         List<?> leaving = (List<?>) reply.get(2);
         for (int i = 0; i < leaving.size(); i += 2) {

@@ -257,7 +257,7 @@ final class RedisQueueStore implements QueueStore {
 
     @Override
     public int highestLevel() {
-        return FeatureLevel.V3;
+        return FeatureLevel.HIGHEST;
     }
 
     @Override

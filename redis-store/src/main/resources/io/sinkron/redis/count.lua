@@ -2,7 +2,7 @@
 -- ready, held, delayed, flight, moves, bucket-order, body and incoming; ARGV is the clock, '' for Redis' own. Changes nothing.
 
 local call = redis.call
-local meta = call('HMGET', KEYS[1], 'epoch', 'state', 'settings', 'window', 'bytes')
+local meta = call('HMGET', KEYS[1], 'epoch', 'state', 'settings', 'window', 'bytes', 'order')
 if not meta[3] then
   return { 'u' }
 end
@@ -16,8 +16,8 @@ if incoming ~= '' then
 end
 
 -- The oldest message is in the first bucket, or in the newest one; its time stands behind the first byte of what is stored.
-local mark, enqueued, acked, inNewest, _, runSize, open = struct.unpack('>I8I8I8i4I8I4I2', meta[2] .. string.rep('\0', 18))
-local bucket = call('ZRANGE', KEYS[7], 0, 0)[1] or inNewest > 0 and string.format('%010x', math.floor(enqueued / 256))
+local mark, sequence, acked, inNewest, _, runSize, open = struct.unpack('>I8I8I8i4I8I4I2', meta[2] .. string.rep('\0', 18))
+local bucket = call('ZRANGE', KEYS[7], 0, 0)[1] or inNewest > 0 and string.format('%010x', math.floor(sequence / 256))
 for i = 0, bucket and 255 or -1 do
   local message = call('HGET', KEYS[8], bucket .. string.format('%02x', i))
   if message then
@@ -36,6 +36,7 @@ if since then
   age = math.max(clock, mark) - since
 end
 
+local enqueued = sequence - (meta[6] and struct.unpack('>I8', meta[6]) or 0) -- the other sequences were taken as turns
 local leaving = call('HLEN', KEYS[6])
 return {
   'T', call('ZCARD', KEYS[2]) + call('ZCARD', KEYS[3]) + runSize + coming, call('ZCARD', KEYS[4]) + postponed + leaving, leaving,

@@ -78,7 +78,7 @@ local stored        -- what META had: epoch, caller, state, settings, window
 local epoch         -- that the queue knows; a text
 local exists
 local mark          -- the queue's time, never falls
-local sequence      -- of the last message: as many were enqueued
+local sequence      -- the last one that a message or a turn has taken
 local acked         -- how many were acknowledged
 local firstClean    -- the sequence from which on no delivery has ended without an ack; 0 while that isn't recorded
 local newest, inNewest -- the number of the newest bucket, and how many messages of it are stored
@@ -88,19 +88,44 @@ local incoming      -- the last value of SETTINGS
 local hasChanged    -- whether a value of SETTINGS has changed
 local drops         -- nil, or how many messages this call has dropped for lack of a dead-letter queue, for each cause of DroppedMessages
 
+-- The field `order` of META: a queue that has it follows the rules of feature level 4, even for a caller that doesn't know of that level yet. It has how many
+-- sequences were taken as the turns of postponed messages. Then follows where reorder() goes on in MEMBERS; '' once it is done.
+local order = {}
+
+function order.load(saved)
+  order.saved, order.isSet, order.turns, order.from = saved, saved and true, 0, ''
+  if saved then
+    order.turns, order.from = unpackStruct('>I8', saved), sub(saved, 9)
+  end
+end
+
+function order.save()
+  local now = exists and order.isSet and pack('>I8', order.turns) .. order.from
+  if now and now ~= order.saved then
+    write('HSET', META, 'order', now)
+  end
+end
+
+-- Whether reorder() has work to do.
+function order.isDue()
+  return order.from ~= '' or level >= 4 and not order.isSet
+end
+
 -- The field `bytes` of META, while the queue has a bound of bytes: that bound, the bytes of its messages, and how far these are counted. Other queues don't
 -- pay for the count, so it begins with the bound: stage 1 counts the buckets from `from` on, stage 2 the moves behind that sequence, and 0 is done.
+-- With the field `order`, the bytes of the moves alone follow.
 local bytes = { FORMAT = '>I8I8BI8' }
 
 function bytes.load(saved)
-  bytes.saved, bytes.most, bytes.used, bytes.stage, bytes.from = saved, 0, 0, 0, 0
+  bytes.saved, bytes.most, bytes.used, bytes.stage, bytes.from, bytes.leaving = saved, 0, 0, 0, 0, 0
   if saved then
-    bytes.most, bytes.used, bytes.stage, bytes.from = unpackStruct(bytes.FORMAT, saved)
+    bytes.most, bytes.used, bytes.stage, bytes.from, bytes.leaving = unpackStruct(bytes.FORMAT .. 'I8', saved .. string.rep('\0', 8))
   end
 end
 
 function bytes.save()
   local now = bytes.most > 0 and pack(bytes.FORMAT, bytes.most, math.max(0, bytes.used), bytes.stage, bytes.from)
+  now = now and order.isSet and now .. pack('>I8', math.max(0, bytes.leaving)) or now
   if now and now ~= bytes.saved then
     write('HSET', META, 'bytes', now)
   elseif bytes.saved and not now then
@@ -109,7 +134,7 @@ function bytes.save()
 end
 
 function bytes.countAnew(stage)
-  bytes.used, bytes.stage, bytes.from = 0, bytes.most > 0 and stage or 0, 0
+  bytes.used, bytes.leaving, bytes.stage, bytes.from = 0, 0, bytes.most > 0 and stage or 0, 0
 end
 
 -- Returns how much a message counts, by its length as it is stored; 0 stands for none. Script.java defines UNSTORED_BYTES.
@@ -119,6 +144,11 @@ end
 
 function bytes.add(length, sign)
   bytes.used = bytes.used + sign * bytes.of(length)
+end
+
+-- Adds to the part of the bytes that belongs to moves.
+function bytes.addLeaving(length, sign)
+  bytes.leaving = bytes.leaving + sign * bytes.of(length)
 end
 
 -- To be called before a message is removed.
@@ -134,6 +164,7 @@ local function forget()
   settings.maxLength, settings.retention, settings.deadLetter, settings.graveyard, incoming = 0, 0, '', '', ''
   dedup.window, dedup.forgotten = DAY, 0
   bytes.load(false)
+  order.load(false)
 end
 
 -- Sets the deduplication window of a queue that exists.
@@ -233,7 +264,7 @@ end
 -- Reads the state of a queue. Returns an error text if the call must be refused.
 local function begin()
   PREFIX, hasChanged, buckets, opened = sub(META, 1, -5), false, nil, nil
-  stored = call('HMGET', META, 'epoch', 'caller', 'state', 'settings', 'window', 'exists', 'bytes')
+  stored = call('HMGET', META, 'epoch', 'caller', 'state', 'settings', 'window', 'exists', 'bytes', 'order')
   epoch = stored[1] or '0'
   if stored[4] then
     exists = true
@@ -244,6 +275,7 @@ local function begin()
       settings.retention, settings.deadLetter, settings.graveyard, incoming = unpackStruct(SETTINGS, stored[4])
     settings.paused, fenceCaller = settings.paused == 1, nil
     bytes.load(stored[7])
+    order.load(stored[8])
     dedup.window, dedup.forgotten = DAY, 0
     if stored[5] then
       dedup.window, dedup.forgotten = unpackStruct(WINDOW, stored[5])
@@ -273,6 +305,7 @@ local function saveMeta()
     return
   end
   bytes.save()
+  order.save()
   local state = pack(STATE, mark, sequence, acked, inNewest, runFirst, runSize, open, openDue, isBare, firstClean)
   if exists and stored[4] and not hasChanged and epoch == stored[1] and me == stored[2] then -- nearly always
     if opened or state ~= stored[3] then

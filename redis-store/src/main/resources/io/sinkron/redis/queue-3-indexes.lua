@@ -1,5 +1,5 @@
 -- The messages that aren't in the run and have no open delivery, each in one state ('R' ready, 'D' delayed, 'F' in flight), with an index for every question.
--- A ready message is in READY (it may be delivered) or in HELD (its group holds it back): only the first of a group by place is in READY, while none is in flight.
+-- A ready message is in READY (it may be delivered) or in HELD (its group holds it back): only the first of a group is in READY, while none is in flight.
 
 -- Named again, because a function may use only 60 names from outside itself.
 local pack, unpackStruct = struct.pack, struct.unpack
@@ -7,7 +7,7 @@ local sub, char, format, match = string.sub, string.char, string.format, string.
 local min, max, floor = math.min, math.max, math.floor
 local NEVER, NONE = math.huge, {}
 
-local PLACE = 562949953421312   -- 2^49: a place is (9 - priority) * 2^49 + sequence, exact in a double
+local PLACE = 562949953421312   -- 2^49: a place is (9 - priority) * 2^49 + turn, exact in a double
 local MOVING = 9007199254740992 -- 2^53: the rank of messages on their way to another queue, behind all times
 local MESSAGE_COST = 3          -- beside its commands
 
@@ -17,6 +17,9 @@ local MESSAGE = '>BI8I8Bc0I4c0'
 -- times delivered, times failed, priority, expires at, claim (length of id tag, id tag, nonce; '' without a receipt), group, consumer, and
 -- the marks plus NO_MARKS: the first byte of SPACE, which follows the consumer in a record of release 0.1.0
 local DELIVERY, NO_MARKS = '>I4I4BI8I2c0I4c0I4c0B', 32
+
+-- A message's turn is its sequence, unless it was postponed. Then its delivery record has this mark, and the turn behind the marks: NO_TURN until it is ready.
+local TURNED, NO_TURN = 4, 0
 
 local BODY, DELIVERIES, READY, HELD, DELAYED, FLIGHT, EXPIRY
 local MEMBERS, GROUPS, CONSUMERS, BUCKETS, BUCKET_ORDER
@@ -193,8 +196,22 @@ local function startingWith(key, prefix, ...)
   return call('ZRANGEBYLEX', key, '[' .. prefix, '[' .. prefix .. '\255', ...)
 end
 
-local function placeOf(k, priority)
-  return text((9 - priority) * PLACE + tonumber(k, 16))
+-- Returns the turn that a delivery record has; nil if it has none, or if there is no record.
+local function turnOf(record)
+  if record then
+    local marks, behind = select(8, unpackStruct(DELIVERY, record))
+    return marks - NO_MARKS >= TURNED and unpackStruct('>I8', record, behind) or nil
+  end
+end
+
+local function placeOf(k, priority, turn)
+  return text((9 - priority) * PLACE + (turn or tonumber(k, 16)))
+end
+
+-- MEMBERS has each message of a group as the group's prefix, a digit for its priority, and its key. A version of the group is there a second time, as
+-- this prefix and its key.
+local function versionsOf(group)
+  return prefixOf('*' .. group)
 end
 
 -- Group -> how many are in flight, and the key of the one in READY ('' for none): the table `groups`.
@@ -227,20 +244,33 @@ local function saveGroups()
   groups = {}
 end
 
+-- Returns the key of a group's first message; nil for an empty group. From feature level 4 on that is the earliest among the first ones of each priority.
+local function firstOf(name)
+  local prefix = prefixOf(name)
+  local member = startingWith(MEMBERS, prefix, 'LIMIT', 0, 1)[1]
+  local k = member and sub(member, -12)
+  while member and order.isSet do
+    member = call('ZRANGEBYLEX', MEMBERS, '(' .. sub(member, 1, -13) .. '\255', '[' .. prefix .. '\255', 'LIMIT', 0, 1)[1]
+    if member and tonumber(sub(member, -12), 16) < tonumber(k, 16) then
+      k = sub(member, -12)
+    end
+  end
+  return k
+end
+
 -- Puts the right one of a group into READY.
 local function offer(name)
   if name == '' then
     return
   end
   local group = groupOf(name)
-  local head = startingWith(MEMBERS, prefixOf(name), 'LIMIT', 0, 1)[1]
-  group.isEmpty = not head
-  if not head then
+  local k = firstOf(name)
+  group.isEmpty = not k
+  if not k or group.inFlight == 0 and k == group.offered then
     return
   end
-  local k = sub(head, -12)
-  local isFree = group.inFlight == 0 and (k == group.offered or call('ZSCORE', HELD, k))
-  local offered = isFree and k or ''
+  local heldPlace = group.inFlight == 0 and call('ZSCORE', HELD, k)
+  local offered = heldPlace and k or ''
   if offered == group.offered then
     return
   end
@@ -251,7 +281,7 @@ local function offer(name)
   end
   if offered ~= '' then
     write('ZREM', HELD, k)
-    write('ZADD', READY, placeOf(k, 9 - tonumber(sub(head, -13, -13))), k)
+    write('ZADD', READY, heldPlace, k)
   end
   group.offered = offered
 end
@@ -274,7 +304,7 @@ local function load(k)
     local deliveries, failures, priority, expires, claim, group, consumer, marks = unpackStruct(DELIVERY, record)
     return {
       deliveries = deliveries, failures = failures, priority = priority, expires = expires, claim = claim, group = group, consumer = consumer,
-      isReserved = marks % MARKED == RESERVED, isMarked = marks - NO_MARKS >= MARKED
+      isReserved = marks % MARKED == RESERVED, isMarked = marks % TURNED >= MARKED, turn = turnOf(record)
     }
   end
   local message = weighed(call('HGET', BODY, k))
@@ -285,9 +315,10 @@ local function load(k)
 end
 
 local function saveDelivery(k, m)
-  local marks = NO_MARKS + (m.isReserved and RESERVED or 0) + (m.isMarked and MARKED or 0)
+  local marks = NO_MARKS + (m.isReserved and RESERVED or 0) + (m.isMarked and MARKED or 0) + (m.turn and TURNED or 0)
+  local tail = m.turn and pack('>I8', m.turn) .. SPACE or SPACE
   write('HSET', DELIVERIES, k, pack(
-    DELIVERY, m.deliveries, m.failures, m.priority, m.expires, #m.claim, m.claim, #m.group, m.group, #m.consumer, m.consumer, marks) .. SPACE)
+    DELIVERY, m.deliveries, m.failures, m.priority, m.expires, #m.claim, m.claim, #m.group, m.group, #m.consumer, m.consumer, marks) .. tail)
 end
 
 local function isExpired(m, now)
@@ -326,7 +357,12 @@ local function enter(k, m, dueMillis)
   if dueMillis then
     putTime(DELAYED, dueMillis, k)
   else
-    write('ZADD', m.group == '' and READY or HELD, placeOf(k, m.priority), k)
+    if m.turn == NO_TURN then
+      sequence, order.turns = sequence + 1, order.turns + 1
+      m.turn = sequence
+      saveDelivery(k, m)
+    end
+    write('ZADD', m.group == '' and READY or HELD, placeOf(k, m.priority, m.turn), k)
   end
   if m.expires > 0 then
     putTime(EXPIRY, m.expires, k)
@@ -341,7 +377,7 @@ local function remove(k, m, state)
   write('HDEL', DELIVERIES, k)
   count(tonumber(k, 16), -1)
   if m.group ~= '' then
-    write('ZREM', MEMBERS, prefixOf(m.group) .. (9 - m.priority) .. k)
+    write('ZREM', MEMBERS, prefixOf(m.group) .. (9 - m.priority) .. k, versionsOf(m.group) .. k)
     offer(m.group)
   end
 end

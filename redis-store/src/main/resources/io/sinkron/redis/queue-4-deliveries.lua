@@ -14,22 +14,29 @@ end
 -- Messages on their way to one queue, '' for the dead-letter queue: keys and messages in turn. The messages themselves are kept as they were.
 local function addMoves(leaving, to, reason)
   local head, lane = pack('>I4c0I4c0', #to, to, #reason, reason), laneOf(to)
-  local values, order, lanes = {}, {}, {}
+  local values, sequences, lanes = {}, {}, {}
   for i = 1, #leaving, 2 do
     local k = leaving[i]
     values[i], values[i + 1] = k, head .. leaving[i + 1]
-    order[i], order[i + 1] = tonumber(k, 16), k
+    sequences[i], sequences[i + 1] = tonumber(k, 16), k
     lanes[i], lanes[i + 1] = 0, lane .. k
+    bytes.addLeaving(#leaving[i + 1], 1)
     spent = spent + #leaving[i + 1] / 1000
   end
   writeAll('HSET', MOVES, values)
-  writeAll('ZADD', MOVE_ORDER, order)
+  writeAll('ZADD', MOVE_ORDER, sequences)
   writeAll('ZADD', MOVE_LANES, lanes)
   moves = #leaving > 0 and '1' or moves
 end
 
+-- Whether a message is a version, and its group has a later one.
+local function isReplaced(k, m)
+  local versions = m.group ~= '' and order.isSet and startingWith(MEMBERS, versionsOf(m.group)) or NONE
+  return #versions > 1 and sub(versions[1], -12) == k
+end
+
 local function giveBack(k, m, now, delay, keptClaim)
-  if isExpired(m, now) then
+  if isExpired(m, now) or isReplaced(k, m) then
     remove(k, m, 'F')
   else
     leave(k, m, 'F')
@@ -159,15 +166,15 @@ end
 -- Whether a ready message may have crashed a consumer, by its delivery record. It has a claim only after a timeout.
 local function isSuspect(record)
   local deliveries, failures, _, _, claim, _, _, marks = unpackStruct(DELIVERY, record)
-  return marks - NO_MARKS >= MARKED or deliveries - failures >= 2 or claim ~= '' and (failures >= 2 or failures + 1 == settings.maxDeliveries)
+  return marks % TURNED >= MARKED or deliveries - failures >= 2 or claim ~= '' and (failures >= 2 or failures + 1 == settings.maxDeliveries)
 end
 
 -- Returns the keys that were taken out of READY, from that one on.
-local function putBack(keys, messages, from)
+local function putBack(keys, messages, records, from)
   local placed = {}
   for i = from, #keys do
     if messages[i] then
-      placed[#placed + 1] = placeOf(keys[i], byte(messages[i]))
+      placed[#placed + 1] = placeOf(keys[i], byte(messages[i]), turnOf(records[i]))
       placed[#placed + 1] = keys[i]
     end
   end
@@ -178,16 +185,18 @@ end
 -- what is to be written.
 local function deliver(k, message, record, receive, untilMillis, reply, times, deliveries, consumers)
   local priority, _, expires, tag, group = unpackStruct(MESSAGE, message)
-  local number, failures, marks = 0, 0, NO_MARKS
+  local number, failures, marks, tail = 0, 0, NO_MARKS, SPACE
   if record then
-    number, failures, _, _, _, _, _, marks = unpackStruct(DELIVERY, record)
+    local behind
+    number, failures, _, _, _, _, _, marks, behind = unpackStruct(DELIVERY, record)
+    tail = marks - NO_MARKS >= TURNED and sub(record, behind) or SPACE
   end
   number, marks = number + 1, marks + (sub(receive.kind, 1, 1) == 'r' and RESERVED or 0)
   local claim, consumer = char(#tag) .. tag .. receive.nonce, receive.consumer
   local size = #times
   times[size + 1], times[size + 2] = untilMillis, k
   deliveries[size + 1] = k
-  deliveries[size + 2] = pack(DELIVERY, number, failures, priority, expires, #claim, claim, #group, group, #consumer, consumer, marks) .. SPACE
+  deliveries[size + 2] = pack(DELIVERY, number, failures, priority, expires, #claim, claim, #group, group, #consumer, consumer, marks) .. tail
   if group ~= '' then
     local state = groupOf(group)
     state.offered, state.inFlight = '', state.inFlight + 1
@@ -253,7 +262,7 @@ local function receiveAll(receives, now)
             deliver(keys[next], messages[next], records[next], receive, untilText, delivered, times, deliveries, consumers)
             next = next + 1
           end
-          putBack(keys, messages, next)
+          putBack(keys, messages, records, next)
           next = #keys + 1
           break
         elseif messages[next] then
@@ -367,6 +376,7 @@ local function nack(delay, kind, reason, receipts, now)
   local mask = eachValid(receipts, now, function(k, m)
     endedWithoutAck(tonumber(k, 16))
     m.isReserved, m.isMarked = false, m.isMarked and delay == -1
+    m.turn = kind == 'p' and order.isSet and NO_TURN or m.turn
     if delay == -1 or kind == 'p' then
       m.deliveries = max(0, m.deliveries - 1)
       giveBack(k, m, now, delay, '')

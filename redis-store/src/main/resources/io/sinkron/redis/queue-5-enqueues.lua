@@ -141,13 +141,17 @@ local function dedupsOf(request, now, staged)
   return ids, stored
 end
 
--- A request has a tag, messages, whether they have dedup ids, whether they are moved, a fingerprint of 8 bytes, and a key: '' for none, else as memoryOf() has it.
+local function outOfMemory()
+  return { 'o', exists and 1 or 0 }
+end
+
+-- A request has a tag, messages, what its kind says of them, a fingerprint of 8 bytes, and a key: '' for none, else as memoryOf() has it.
 -- Returns the reply to one that isn't stored whatever its messages are. `memory` is what REQUESTS has for its key.
 local function decided(request, memory, now)
   if memory and now - unpackStruct('>i8', memory) < DAY then
     return sub(memory, 9, 16) == request.fingerprint and 'E' .. sub(memory, 17) or 'i'
   end
-  return isFull and not request.isMove and { 'o', exists and 1 or 0 } -- the source of a move frees as much
+  return isFull and not request.isMove and not request.isLatest and outOfMemory() -- the source of a move frees as much, and a version may
 end
 
 -- Gives a request's new messages the sequences behind one, and adds their keys and themselves to `coming`. `ids` and `stored` are from dedupsOf().
@@ -174,22 +178,48 @@ local function numbered(request, ids, stored, behind, coming)
   return behind, table.concat(items)
 end
 
+-- Returns how much a message will count once it is stored.
+local function countedOf(message, tag)
+  local _, _, _, _, rest = unpackStruct(NEW, message)
+  return bytes.of(18 + #tag + #message - rest + 1) -- place() writes 18 bytes and the tag before the rest
+end
+
 -- Returns how much messages will count once they are stored, 0 without a bound: keys and messages in turn.
 local function bytesOf(coming, tag)
   local sum = 0
   for i = 2, bytes.most > 0 and #coming or 0, 2 do
-    local _, _, _, _, rest = unpackStruct(NEW, coming[i])
-    sum = sum + bytes.of(18 + #tag + #coming[i] - rest + 1) -- place() writes 18 bytes and the tag before the rest
+    sum = sum + countedOf(coming[i], tag)
   end
   return sum
 end
 
 -- Returns the refusal of so many more messages and bytes; false if they fit.
-local function refusalOf(more, moreBytes)
-  if settings.maxLength > 0 and call('HLEN', BODY) + call('HLEN', MOVES) + more > settings.maxLength then
-    return { 'f', settings.maxLength }
+local function refusalOf(request, more, moreBytes)
+  local most = settings.maxLength
+  if more > 0 and most > 0 and call('HLEN', BODY) + (request.isExchange and 0 or call('HLEN', MOVES)) + more > most then
+    return { 'f', most }
   end
-  return bytes.most > 0 and bytes.used + moreBytes > bytes.most and { 'b', bytes.most }
+  local used = bytes.used - (request.isExchange and bytes.leaving or 0)
+  return moreBytes > 0 and bytes.most > 0 and used + moreBytes > bytes.most and { 'b', bytes.most }
+end
+
+-- Makes a request's message, which will have this key, the latest version of its group, and removes the version that isn't in flight.
+-- Returns the refusal instead if the message doesn't fit even then.
+local function replaceVersion(request, k)
+  local message = request.messages[1]
+  local group = unpackStruct('>I4c0', message, select(5, unpackStruct(NEW, message)))
+  local versions = startingWith(MEMBERS, versionsOf(group))
+  local old = versions[1] and sub(versions[#versions], -12) -- an earlier one is in flight
+  local m = old and not call('ZSCORE', FLIGHT, old) and load(old)
+  local moreBytes = countedOf(message, request.tag) - (m and bytes.of(call('HSTRLEN', BODY, old)) or 0)
+  local refusal = isFull and moreBytes > 0 and outOfMemory() or refusalOf(request, m and 0 or 1, moreBytes)
+  if refusal then
+    return refusal
+  end
+  if m then
+    remove(old, m, call('ZSCORE', DELAYED, old) and 'D' or 'R')
+  end
+  write('ZADD', MEMBERS, 0, versionsOf(group) .. k)
 end
 
 -- Decides on one enqueue, and adds what it stores to the messages that come, and to the requests that are remembered.
@@ -200,7 +230,11 @@ local function enqueue(request, known, coming, tags, now)
   end
   local size, ids, stored = #coming, dedupsOf(request, now)
   local behind, items = numbered(request, ids, stored, sequence, coming)
-  refusal = behind > sequence and refusalOf(#coming / 2, bytesOf(coming, request.tag))
+  if request.isLatest then
+    refusal = replaceVersion(request, coming[1])
+  else
+    refusal = behind > sequence and refusalOf(request, #coming / 2, bytesOf(coming, request.tag))
+  end
   if refusal then
     for i = #coming, size + 1, -1 do
       coming[i] = nil
@@ -217,7 +251,7 @@ local function enqueue(request, known, coming, tags, now)
   return 'E' .. items
 end
 
--- Does enqueues that follow each other: their messages are written together. One that has dedup ids is alone.
+-- Does enqueues that follow each other: their messages are written together. Only those that MERGES names come together.
 local function enqueueAll(requests, now)
   local keys, known, answers, coming, tags, before = {}, {}, {}, {}, {}, sequence
   for i = 1, #requests do
@@ -298,7 +332,7 @@ local function enqueuePart(request, offset, isLast, now)
     return { 'L', offset }
   end
   write('UNLINK', STAGED)
-  refusal = fresh > 0 and refusalOf(fresh, freshBytes)
+  refusal = fresh > 0 and refusalOf(request, fresh, freshBytes)
   if refusal then
     write('UNLINK', INCOMING)
     return refusal
@@ -322,7 +356,12 @@ end
 
 READ.S = function()
   local v, d, l, r, q, window, most = number(), number(), number(), number(), argument(), number(), number()
+  local isOnlyIfAbsent = argument() == '1'
   return function(now)
+    if exists and isOnlyIfAbsent then
+      mark = now
+      return 'd'
+    end
     dedup.configure(window, now)
     local wasBounded = bytes.most > 0
     bytes.most = most
@@ -339,6 +378,9 @@ end
 -- The most messages of consecutive enqueues that are done together.
 local MERGED = 40
 
+-- The kinds of those enqueues.
+local MERGES = { [''] = true, p = true }
+
 local function readRequest()
   local tag, key, fingerprint, kind, messages = argument(), argument(), argument(), argument(), list()
   if kind == 'p' then
@@ -347,7 +389,14 @@ local function readRequest()
       messages[i] = start .. sub(messages[i], #tag + 2)
     end
   end
-  return { tag = tag, key = key, fingerprint = fingerprint, hasDedups = kind == 'd' or kind == 'm', isMove = kind == 'm', messages = messages }
+  local first, second = sub(kind, 1, 1), sub(kind, -1)
+  if second == 'l' or second == 'x' then
+    level = max(level, 4) -- the sender knows of that level, even if the queue's owner doesn't yet
+  end
+  return {
+    tag = tag, key = key, fingerprint = fingerprint, messages = messages, merges = MERGES[kind],
+    hasDedups = first == 'd' or first == 'm', isMove = first == 'm', isLatest = second == 'l', isExchange = second == 'x'
+  }
 end
 
 READ.E = function()
@@ -355,8 +404,7 @@ READ.E = function()
   while hasMore do
     local request = readRequest()
     requests[#requests + 1], total = request, total + #request.messages
-    hasMore = not request.hasDedups and at < last and ARGUMENTS[at] == 'E' and ARGUMENTS[at + 4] ~= 'd' and ARGUMENTS[at + 4] ~= 'm'
-      and total + ARGUMENTS[at + 5] <= MERGED
+    hasMore = request.merges and at < last and ARGUMENTS[at] == 'E' and MERGES[ARGUMENTS[at + 4]] and total + ARGUMENTS[at + 5] <= MERGED
     at = hasMore and at + 1 or at
   end
   return function(now) return enqueueAll(requests, now) end, #requests

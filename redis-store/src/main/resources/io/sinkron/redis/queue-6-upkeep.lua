@@ -91,7 +91,7 @@ local function peek(state, rank, number, limit)
     end
     shown[#shown + 1] = deliveries
     shown[#shown + 1] = failures
-    shown[#shown + 1] = messages[i][2]
+    shown[#shown + 1] = state == 'R' and (turnOf(records[i]) or tonumber(seen[i], 16)) or messages[i][2]
   end
   return { 'P', shown, moving, (hasMore or rest >= 0) and 1 or 0 }
 end
@@ -112,6 +112,7 @@ local function countNextMove()
   if move then
     local _, _, message = unpackStruct('>I4c0I4c0', move)
     bytes.add(#move - message + 1, 1)
+    bytes.addLeaving(#move - message + 1, 1)
   end
   bytes.stage, bytes.from = k and 2 or 0, k and tonumber(k, 16) or 0
 end
@@ -132,6 +133,35 @@ local function countBytes()
   return spent < budget / 2
 end
 
+-- How many members of groups reorder() reads together.
+local REORDERED = 32
+
+-- Brings a queue to the rules of feature level 4, as far as the budget allows; whether that is done. No operation begins before. A group with several
+-- priorities may get another first message, and the bytes of the moves have not been counted apart.
+local function reorder()
+  if not order.isSet then
+    order.isSet, order.from = true, exists and '-' or ''
+    if bytes.most > 0 and hasMoves() == '1' then
+      bytes.countAnew(1)
+    end
+  end
+  local steps = 0
+  while order.from ~= '' do
+    if isSpent(steps) then
+      return false
+    end
+    local members = call('ZRANGEBYLEX', MEMBERS, order.from, '+', 'LIMIT', 0, REORDERED)
+    for i = 2, #members do
+      local prefix = sub(members[i], 1, -14)
+      if prefix == sub(members[i - 1], 1, -14) and byte(members[i], -13) ~= byte(members[i - 1], -13) then
+        offer(sub(prefix, 5))
+      end
+    end
+    order.from, steps, spent = #members == REORDERED and '[' .. members[REORDERED] or '', steps + 1, spent + #members / 4
+  end
+  return true
+end
+
 local function stats(now)
   local k, age = oldest(), 0
   if k then
@@ -140,8 +170,8 @@ local function stats(now)
   end
   local leaving = call('HLEN', MOVES)
   return {
-    'T', call('ZCARD', READY) + call('ZCARD', HELD) + runSize, call('ZCARD', DELAYED) + leaving, leaving, call('ZCARD', FLIGHT), settings.dead, sequence,
-    acked, age, settings.paused and 1 or 0, settings.visibility, settings.maxDeliveries, settings.maxLength, settings.retention,
+    'T', call('ZCARD', READY) + call('ZCARD', HELD) + runSize, call('ZCARD', DELAYED) + leaving, leaving, call('ZCARD', FLIGHT), settings.dead,
+    sequence - order.turns, acked, age, settings.paused and 1 or 0, settings.visibility, settings.maxDeliveries, settings.maxLength, settings.retention,
     settings.deadLetter, dedup.window, bytes.most
   }
 end
@@ -162,7 +192,7 @@ local function drop()
   return 'd'
 end
 
--- The first ready messages by place, those that are held back included, that were stored no later than the one with that sequence.
+-- The first ready messages by place, those that are held back included, whose turn is that sequence at most.
 local function readyThrough(through, limit)
   indexRun(min(limit, through - runFirst + 1))
   local keys = {}
@@ -193,6 +223,7 @@ local function sendAway(keys, to)
       end
       if group ~= '' then
         members[#members + 1] = prefixOf(group) .. (9 - priority) .. k
+        members[#members + 1] = versionsOf(group) .. k
         grouped[#grouped + 1] = group
         if groupOf(group).offered == k then
           groupOf(group).offered = ''
@@ -278,6 +309,7 @@ local function forgetMoves(ids)
       local _, _, _, tag = unpackStruct(MESSAGE, move, at)
       if tag == sub(ids[i], 13) then
         bytes.add(#move - at + 1, -1)
+        bytes.addLeaving(#move - at + 1, -1)
         write('HDEL', MOVES, k)
         write('ZREM', MOVE_ORDER, k)
         write('ZREM', MOVE_LANES, laneOf(to) .. k)

@@ -44,7 +44,7 @@ local function operate(now)
   end
   saveOpened()
   isBare = 0
-  if incoming ~= '' and not placeIncoming() or bytes.stage > 0 and not countBytes() then
+  if incoming ~= '' and not placeIncoming() or order.isDue() and not reorder() or bytes.stage > 0 and not countBytes() then
     return false
   end
   if code == 'E' or code == 'L' or code == 'S' then
@@ -83,7 +83,7 @@ return {
 
   -- Returns whether the operation was done.
   operate = function(now)
-    if ARGUMENTS[at] == 'R' and runSize > 0 and isBare == 0 and epoch == myEpoch and incoming == '' and receiveFromRun(now) then
+    if ARGUMENTS[at] == 'R' and runSize > 0 and isBare == 0 and epoch == myEpoch and incoming == '' and not order.isDue() and receiveFromRun(now) then
       mark = now
       return true
     end

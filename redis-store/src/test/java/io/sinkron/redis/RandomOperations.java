@@ -55,19 +55,43 @@ final class RandomOperations {
     /** Returns the operation of a number. From feature level 2 on, most settings have a deduplication window, and from level 3 on a bound of bytes. */
     QueueOp operation(int number, int level) {
         QueueOp operation = operation(number);
+        boolean isLevelFour = level >= FeatureLevel.V4;
         if (level >= FeatureLevel.V2 && operation instanceof QueueOp.Configure configure) {
             long window = List.of(1_000L, 2_500L, DAY, 2 * DAY).get(number % 4);
             long bytes = level < FeatureLevel.V3
                     ? 0
                     : List.of(0L, 1_500L, 3_000L, 9_000L, 70_000L).get(number % 5);
-            return new QueueOp.Configure(configure
-                    .settings()
-                    .deduplicationWindow(Duration.ofMillis(window))
-                    .maxBytes(bytes));
+            return new QueueOp.Configure(
+                    configure
+                            .settings()
+                            .deduplicationWindow(Duration.ofMillis(window))
+                            .maxBytes(bytes),
+                    isLevelFour && number % 7 == 0);
+        } else if (isLevelFour && operation instanceof QueueOp.Enqueue enqueue) {
+            return ofAnyKind(enqueue, number);
         } else if (level >= FeatureLevel.V3 && number % 3 == 0 && operation instanceof QueueOp.Nack nack) {
             return new QueueOp.Nack(nack.receipts(), Math.max(0, nack.delayMillis()), false, "", true);
         }
         return operation;
+    }
+
+    private static QueueOp ofAnyKind(QueueOp.Enqueue enqueue, int number) {
+        if (number % 7 > 2) {
+            return enqueue;
+        } else if (number % 7 == 2) {
+            return new QueueOp.Enqueue(
+                    enqueue.messages(), enqueue.remember(), enqueue.nonce(), QueueOp.Enqueue.Kind.EXCHANGE);
+        }
+        NewMessage m = enqueue.messages().get(0);
+        NewMessage version = new NewMessage(
+                m.body(),
+                m.headers(),
+                m.priority(),
+                m.delayMillis(),
+                m.ttlMillis(),
+                Optional.empty(),
+                m.group().or(() -> Optional.of("g")));
+        return new QueueOp.Enqueue(List.of(version), enqueue.remember(), enqueue.nonce(), QueueOp.Enqueue.Kind.LATEST);
     }
 
     QueueOp operation(int number) {

@@ -74,7 +74,7 @@ class RedisQueueProperties {
             @ForAll @IntRange(min = 1, max = 12) int batchSize,
             @ForAll boolean isMostlyPlain)
             throws Exception {
-        compare(whole, FeatureLevel.V3, numbers, batchSize, new RandomOperations(isMostlyPlain));
+        compare(whole, FeatureLevel.HIGHEST, numbers, batchSize, new RandomOperations(isMostlyPlain));
     }
 
     @Property(tries = 80, seed = "1")
@@ -92,14 +92,17 @@ class RedisQueueProperties {
             @ForAll @IntRange(min = 1, max = 12) int batchSize,
             @ForAll boolean isMostlyPlain)
             throws Exception {
-        compare(parts, FeatureLevel.V3, numbers, batchSize, new RandomOperations(isMostlyPlain));
+        compare(parts, FeatureLevel.HIGHEST, numbers, batchSize, new RandomOperations(isMostlyPlain));
     }
 
+    /** Two thirds of the runs that end at a level above 3 begin at level 3, and rise on their way. */
     private static void compare(
-            RedisStores redis, int level, List<Integer> numbers, int batchSize, RandomOperations random)
+            RedisStores redis, int lastLevel, List<Integer> numbers, int batchSize, RandomOperations random)
             throws Exception {
         String queue = "property-" + UUID.randomUUID();
         QueueTables reference = new QueueTables();
+        int rise = numbers.size() * (numbers.size() % 3) / 3;
+        int level = rise > 0 ? Math.min(lastLevel, FeatureLevel.V3) : lastLevel;
         reference.raiseLevel(level);
         redis.queueStore().featureLevel(level);
         long epoch = firstEpoch;
@@ -108,7 +111,14 @@ class RedisQueueProperties {
         for (int from = 0; from < numbers.size(); from += batchSize) {
             List<Integer> batch = numbers.subList(from, Math.min(from + batchSize, numbers.size()));
             List<QueueOp> operations = new ArrayList<>();
-            batch.forEach(number -> operations.add(random.operation(number, level)));
+            if (from >= rise) {
+                level = lastLevel;
+                reference.raiseLevel(level);
+                redis.queueStore().featureLevel(level);
+            }
+            for (int number : batch) {
+                operations.add(random.operation(number, level));
+            }
             CLOCK.advance(RandomOperations.pause(batch.get(0)));
             if (operations.get(0) instanceof QueueOp.Claim) {
                 epoch++;

@@ -215,15 +215,14 @@ final class Deliveries {
         return due == StoredMessage.NEVER ? -1 : Math.max(0, due - now);
     }
 
-    /** @param lastSequence the sequence of the last stored message */
-    QueueAnswer ack(QueueOp.Ack op, long lastSequence) {
+    QueueAnswer ack(QueueOp.Ack op) {
         List<String> stale = new ArrayList<>(0);
         for (String receipt : op.receipts()) {
             StoredMessage message = delivered(receipt);
             if (message != null) {
                 contents.remove(message);
                 acked++;
-            } else if (!op.isRepeated() || !wasAcked(receipt, lastSequence)) {
+            } else if (!op.isRepeated() || !wasAcked(receipt)) {
                 stale.add(receipt);
             }
         }
@@ -231,16 +230,17 @@ final class Deliveries {
     }
 
     /** Whether the receipt's message is gone, and only an acknowledgement with this receipt can have removed it. */
-    private boolean wasAcked(String receipt, long lastSequence) {
+    private boolean wasAcked(String receipt) {
         Matcher parts = RECEIPT.matcher(receipt);
         if (firstClean == 0 || !parts.matches()) {
             return false;
         }
         long sequence = Long.parseLong(parts.group(2), Character.MAX_RADIX);
-        return sequence >= firstClean && sequence <= lastSequence && contents.get(parts.group(1)) == null;
+        return sequence >= firstClean && sequence <= contents.sequence() && contents.get(parts.group(1)) == null;
     }
 
-    QueueAnswer nack(QueueOp.Nack op, long now) {
+    /** @param losesPlace whether postponed messages stand by their due time */
+    QueueAnswer nack(QueueOp.Nack op, long now, boolean losesPlace) {
         List<String> stale = new ArrayList<>(0);
         int returned = 0;
         for (String receipt : op.receipts()) {
@@ -252,6 +252,9 @@ final class Deliveries {
             returned++;
             endedWithoutAck(message.sequence);
             contents.mark(message, false, message.isMarked && op.delayMillis() == UNDELIVERED);
+            if (op.isPostponed() && losesPlace) {
+                contents.giveUpPlace(message);
+            }
             if (op.delayMillis() == UNDELIVERED || op.isPostponed()) {
                 contents.countDelivery(message, -1);
                 giveBack(message, now, op.delayMillis(), "");
@@ -297,9 +300,8 @@ final class Deliveries {
         return new QueueAnswer.Purged(1);
     }
 
-    /** @param lastSequence the sequence of the last stored message */
-    QueueAnswer redrive(QueueOp.Redrive op, long lastSequence) {
-        long through = op.through() == 0 ? lastSequence : op.through();
+    QueueAnswer redrive(QueueOp.Redrive op) {
+        long through = op.through() == 0 ? contents.sequence() : op.through();
         List<StoredMessage> leaving =
                 op.ids().isEmpty() ? contents.readyThrough(through, op.stepLimit()) : contents.readyOf(op.ids());
         for (StoredMessage message : leaving) {
@@ -370,7 +372,7 @@ final class Deliveries {
     }
 
     private void giveBack(StoredMessage message, long now, long delayMillis, String keptReceipt) {
-        if (message.isExpired(now)) {
+        if (message.isExpired(now) || contents.isReplaced(message)) {
             contents.remove(message);
         } else if (delayMillis > 0) {
             contents.toDelayed(message, now + delayMillis);

@@ -115,7 +115,7 @@ final class DirectCalls {
 
     private boolean isDirect(OpenCall call) {
         QueueTable table = table(call.queue);
-        if (table == null) {
+        if (table == null || table.level() < NeededLevel.of(call.request).level()) {
             return false;
         }
         if (!(call.request instanceof QueueRequest.Operate operate)) {

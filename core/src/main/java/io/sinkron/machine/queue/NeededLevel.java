@@ -13,15 +13,26 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record NeededLevel(int level, String feature) {
+    /** The level of a {@code sendLatest} that is one operation of the store. */
+    public static final NeededLevel SEND_LATEST = new NeededLevel(FeatureLevel.V4, "sendLatest");
+
     private static final NeededLevel ANY = new NeededLevel(FeatureLevel.V1, "a queue");
 
     /** Returns the highest level that a part of the operation needs. */
     public static NeededLevel of(QueueOp op) {
         if (op instanceof QueueOp.Nack nack && nack.isPostponed()) {
             return new NeededLevel(FeatureLevel.V3, "postpone");
+        } else if (op instanceof QueueOp.Enqueue enqueue) {
+            return switch (enqueue.kind()) {
+                case PLAIN -> ANY;
+                case LATEST -> SEND_LATEST;
+                case EXCHANGE -> new NeededLevel(FeatureLevel.V4, "a redrive between full queues");
+            };
         } else if (op instanceof QueueOp.Configure configure) {
             QueueSettings settings = configure.settings();
-            if (settings.maxBytes() > 0) {
+            if (configure.isOnlyIfAbsent()) {
+                return new NeededLevel(FeatureLevel.V4, "the creation of a dead-letter queue");
+            } else if (settings.maxBytes() > 0) {
                 return new NeededLevel(FeatureLevel.V3, "maxBytes");
             } else if (settings.deduplicationWindowMillis() != QueueSettings.DEFAULT.deduplicationWindowMillis()) {
                 return new NeededLevel(FeatureLevel.V2, "deduplicationWindow");

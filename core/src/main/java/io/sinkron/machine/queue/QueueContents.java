@@ -27,20 +27,28 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The messages of one queue, each in exactly one state, with an index for every kind of lookup. A change of state costs
  * O(log n), and so does finding the first message of an order.
  *
  * <p>A ready message is either <em>offered</em> (it may be delivered) or <em>held back</em> by its group. Only the
- * first message of a group by place is offered, where delayed and in-flight ones count too, and only while no message
- * of the group is in flight.
+ * first message of a group is offered, where delayed and in-flight ones count too, and only while no message of the
+ * group is in flight.
  */
 final class QueueContents {
     private static final class Group {
-        final TreeSet<StoredMessage> members = new TreeSet<>(StoredMessage.BY_PLACE);
+        TreeSet<StoredMessage> members;
         int inFlight;
         StoredMessage offered;
+
+        /** At most one that is in flight, and one that isn't. */
+        List<StoredMessage> versions = List.of();
+
+        Group(Comparator<StoredMessage> order) {
+            members = new TreeSet<>(order);
+        }
     }
 
     /** The most messages for which an emptied queue keeps its hash tables, which never shrink. */
@@ -71,6 +79,64 @@ final class QueueContents {
 
     private long bytes;
     private long countedBytes;
+    private Comparator<StoredMessage> orderInGroups = StoredMessage.BY_PLACE;
+
+    /** The last sequence that a message or a turn has taken. */
+    private long sequence;
+
+    /** How many sequences were taken as turns. */
+    private long turns;
+
+    /** Keeps each group in the order of its sends from now on, instead of the order of the places. O(n log n) once. */
+    void orderGroupsBySends() {
+        if (orderInGroups == StoredMessage.BY_SEQUENCE) {
+            return;
+        }
+        orderInGroups = StoredMessage.BY_SEQUENCE;
+        for (Group group : groups.values()) {
+            TreeSet<StoredMessage> members = group.members;
+            group.members = new TreeSet<>(orderInGroups);
+            group.members.addAll(members);
+            offerFirstOf(group);
+        }
+    }
+
+    /** Returns the last sequence that a message or a turn has taken. */
+    long sequence() {
+        return sequence;
+    }
+
+    /** Returns how many sequences were taken as turns. */
+    long turns() {
+        return turns;
+    }
+
+    /** Takes the sequence of a new message. */
+    long nextSequence() {
+        return ++sequence;
+    }
+
+    /** Sets the counters, for a queue that is loaded or dropped. */
+    void restore(long lastSequence, long takenTurns) {
+        sequence = lastSequence;
+        turns = takenTurns;
+    }
+
+    /** Returns the version of a group that is ready or delayed; null for none. */
+    StoredMessage waitingVersion(String name) {
+        Group group = groups.get(name);
+        return group == null
+                ? null
+                : group.versions.stream()
+                        .filter(version -> version.state != IN_FLIGHT)
+                        .findFirst()
+                        .orElse(null);
+    }
+
+    /** Whether a message is a version, and its group has a later one. */
+    boolean isReplaced(StoredMessage message) {
+        return message.isVersion && groupOf(message).versions.stream().anyMatch(v -> v.sequence > message.sequence);
+    }
 
     /** Returns how much the messages count towards the queue's bound of bytes. */
     long countedBytes() {
@@ -143,13 +209,13 @@ final class QueueContents {
         return messages == null ? List.of() : new ArrayList<>(messages);
     }
 
-    /** Returns a copy of the first ready messages by place, including held-back ones, up to this sequence. */
-    List<StoredMessage> readyThrough(long sequence, int limit) {
+    /** Returns a copy of the first ready messages by place, including held-back ones, up to this turn. */
+    List<StoredMessage> readyThrough(long turn, int limit) {
         List<StoredMessage> first = new ArrayList<>();
         Iterator<StoredMessage> ready = after(READY, Optional.empty());
         while (first.size() < limit && ready.hasNext()) {
             StoredMessage next = ready.next();
-            if (next.sequence <= sequence) {
+            if (next.turn <= turn) {
                 first.add(next);
             }
         }
@@ -200,8 +266,12 @@ final class QueueContents {
         countedBytes += message.countedBytes();
         Group group = null;
         if (message.group.isPresent()) {
-            group = groups.computeIfAbsent(message.group.get(), name -> new Group());
+            group = groups.computeIfAbsent(message.group.get(), name -> new Group(orderInGroups));
             group.members.add(message);
+            if (message.isVersion) {
+                group.versions = Stream.concat(group.versions.stream(), Stream.of(message))
+                        .toList();
+            }
         }
         enter(message, group);
         offerFirstOf(group);
@@ -222,6 +292,12 @@ final class QueueContents {
         inOrder.changes(message);
         message.isReserved = isReserved;
         message.isMarked = isMarked;
+    }
+
+    /** Takes the place of a message in flight. It gets the last place of its priority when it becomes ready. */
+    void giveUpPlace(StoredMessage message) {
+        inOrder.changes(message);
+        message.turn = StoredMessage.NO_TURN;
     }
 
     void toReady(StoredMessage message, String keptReceipt) {
@@ -245,6 +321,11 @@ final class QueueContents {
         countedBytes -= message.countedBytes();
         if (group != null) {
             group.members.remove(message);
+            if (message.isVersion) {
+                group.versions = group.versions.stream()
+                        .filter(other -> other != message)
+                        .toList();
+            }
             if (group.members.isEmpty()) {
                 groups.remove(message.group.get());
             } else {
@@ -290,6 +371,10 @@ final class QueueContents {
         message.dueMillis = dueMillis;
         message.receipt = receipt;
         message.consumer = consumer;
+        if (state == READY && message.turn == StoredMessage.NO_TURN) {
+            message.turn = ++sequence;
+            turns++;
+        }
         enter(message, group);
         offerFirstOf(group);
     }
@@ -417,9 +502,9 @@ final class QueueContents {
      * because its indexes are ordered by these fields.
      */
     static final class StoredMessage extends ImageElement<StoredMessage> {
-        /** The order of delivery: the higher priority, then the earlier enqueue. A message keeps its place in it. */
+        /** The order of delivery: the higher priority, then the earlier turn. */
         static final Comparator<StoredMessage> BY_PLACE =
-                (a, b) -> a.priority != b.priority ? b.priority - a.priority : Long.compare(a.sequence, b.sequence);
+                (a, b) -> a.priority != b.priority ? b.priority - a.priority : Long.compare(a.turn, b.turn);
 
         /** The order of due times. */
         static final Comparator<StoredMessage> BY_DUE = (a, b) -> a.dueMillis != b.dueMillis
@@ -436,6 +521,9 @@ final class QueueContents {
 
         /** The expiry time of a message that never expires. */
         static final long NEVER = Long.MAX_VALUE;
+
+        /** The turn of a postponed message until it is ready again. */
+        static final long NO_TURN = 0;
 
         /** The message, its index entries, and the receipt of a delivery, so that a delivery needs no more heap. */
         private static final int OVERHEAD_BYTES = 340;
@@ -480,6 +568,12 @@ final class QueueContents {
         /** Whether a reserving consumer had the message, and has not reported how its handler ended. */
         boolean isMarked;
 
+        /** Whether the next version of its group replaces it. Set before the message is added. */
+        boolean isVersion;
+
+        /** Its position among the ready messages of its priority: its sequence, or a later one after a postponement. */
+        long turn;
+
         StoredMessage(
                 String id,
                 long sequence,
@@ -491,6 +585,7 @@ final class QueueContents {
                 long expiresMillis) {
             this.id = id;
             this.sequence = sequence;
+            this.turn = sequence;
             this.body = body;
             this.headers = headers;
             this.priority = priority;
@@ -516,7 +611,9 @@ final class QueueContents {
 
         /** Returns its place among the messages of its state. */
         Place place() {
-            return new Place(state == MessageState.READY ? Limits.MAX_PRIORITY - priority : dueMillis, sequence);
+            return state == MessageState.READY
+                    ? new Place(Limits.MAX_PRIORITY - priority, turn)
+                    : new Place(dueMillis, sequence);
         }
 
         long countedBytes() {
@@ -550,7 +647,9 @@ final class QueueContents {
                     receipt,
                     consumer,
                     isReserved,
-                    isMarked);
+                    isMarked,
+                    isVersion,
+                    turn);
         }
 
         static StoredMessage restore(QueueSnapshot.Message m, Map<String, String> headers) {
@@ -565,6 +664,8 @@ final class QueueContents {
             message.consumer = m.consumer();
             message.isReserved = m.isReserved();
             message.isMarked = m.isMarked();
+            message.isVersion = m.isVersion();
+            message.turn = m.turn();
             return message;
         }
     }
@@ -679,6 +780,8 @@ final class QueueContents {
             message.consumer = "";
             message.isReserved = false;
             message.isMarked = false;
+            message.isVersion = false;
+            message.turn = message.sequence;
             forImages.add(movingMessage);
             bySequence.put(message.sequence, movingMessage);
             bytes += movingMessage.bytes();

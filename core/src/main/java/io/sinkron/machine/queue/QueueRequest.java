@@ -12,6 +12,7 @@ public sealed interface QueueRequest {
     default boolean isOnlyAdding() {
         return this instanceof Operate operate
                 && operate.operation instanceof QueueOp.Enqueue enqueue
+                && enqueue.kind() == QueueOp.Enqueue.Kind.PLAIN
                 && enqueue.remember().map(QueueOp.Remember::isByNonce).orElse(true)
                 && enqueue.messages().stream()
                         .allMatch(message -> message.dedupId().isEmpty());

@@ -21,10 +21,11 @@ public record QueueSnapshot(String name, long epoch, Optional<Contents> contents
      *
      * @param deadLetterQueue the dead-letter queue that was set last; empty for none
      * @param timeMillis the greatest time of an operation
-     * @param sequence the sequence of the last stored message
+     * @param sequence the last sequence that a message or a turn has taken
      * @param dead the number of messages that became dead letters since the queue was created
      * @param acked the number of messages that were acknowledged since the queue was created
      * @param firstClean the sequence from which on no delivery has ended without an ack; 0 while that isn't recorded
+     * @param turns how many sequences were taken as turns
      * @param messages in order of the enqueue
      * @param moving in order of the enqueue
      */
@@ -37,6 +38,7 @@ public record QueueSnapshot(String name, long epoch, Optional<Contents> contents
             long dead,
             long acked,
             long firstClean,
+            long turns,
             List<Message> messages,
             Memory memory,
             List<MovingMessage> moving) {
@@ -82,6 +84,8 @@ public record QueueSnapshot(String name, long epoch, Optional<Contents> contents
      * @param consumer the consumer whose end returns the delivery; empty if none
      * @param isReserved whether its open delivery is reserved and not confirmed
      * @param isMarked whether it is marked as a suspect
+     * @param isVersion whether the next version of its group replaces it
+     * @param turn its position among the ready messages of its priority; 0 while it is postponed
      */
     public record Message(
             String id,
@@ -99,7 +103,9 @@ public record QueueSnapshot(String name, long epoch, Optional<Contents> contents
             String receipt,
             String consumer,
             boolean isReserved,
-            boolean isMarked) {}
+            boolean isMarked,
+            boolean isVersion,
+            long turn) {}
 
     /** A dedup id, the id of its message, and the time at which it was stored. */
     public record Dedup(String dedupId, String messageId, long sinceMillis) {}

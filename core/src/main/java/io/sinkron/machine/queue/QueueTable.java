@@ -49,18 +49,25 @@ import java.util.Set;
  * remembered requests, counters, the sequence and the time mark.
  *
  * <p><b>Ids.</b> A message's id is {@code <epoch>-<sequence>-<nonce>}: the epoch of the enqueue and the queue's next
- * sequence (from 1, one for each stored message) in lower-case base 36, and the first 8 bytes of the enqueue's nonce as
+ * sequence (from 1, one for each stored message and each new turn) in lower-case base 36, and the first 8 bytes of the enqueue's nonce as
  * 16 hex digits. The receipt of a delivery is the id, a dot, and the complete nonce of the receive in hex.
  *
- * <p><b>Order.</b> Ready messages are ordered by priority, 9 first, then by sequence. A message keeps its place in this
- * order when it is returned, redelivered or delayed. {@code Peek} shows READY messages in this order, including those
+ * <p><b>Order.</b> Ready messages are ordered by priority, 9 first, then by <em>turn</em>. A message's turn is its
+ * sequence, so it keeps its place when it is returned, redelivered or delayed. From feature level 4 on, a postponed
+ * message takes the queue's next sequence as its turn when it becomes ready. {@code Peek} shows READY messages in this order, including those
  * that their group holds back; DELAYED ones by due time, then sequence, followed by the moving ones by sequence;
  * IN_FLIGHT ones by the end of the delivery, then sequence. It makes no message ready. A page ends at the limit, and
  * before the message that would make it longer than {@link QueueOp#PAGE_BYTES}; it has at least one message.
  *
- * <p><b>Groups.</b> The first message of a group in the order above, in any state, holds back the others. Only that
- * message may be delivered, if it is ready and no message of the group is in flight. So a delayed first message delays
- * its group. Held-back messages count as ready in {@code Counted}, but not in {@code Swept}.
+ * <p><b>Groups.</b> The first message of a group, in any state, holds back the others. Only that message may be
+ * delivered, if it is ready and no message of the group is in flight. So a delayed first message delays its group, and
+ * a group has the priority of its first message. From feature level 4 on the first message is the one with the lowest
+ * sequence; below that level it is the first in the order above. Held-back messages count as ready in {@code Counted},
+ * but not in {@code Swept}.
+ *
+ * <p><b>Versions.</b> The message of a {@code LATEST} enqueue is a version of its group. The enqueue removes the
+ * group's version that is ready or delayed. Where the rules below make a version ready or delayed after a delivery, it
+ * is removed instead if its group has a later version. A moving message is no version.
  *
  * <p><b>Sweep</b> changes at most {@code limit} messages, in this order:
  *
@@ -128,7 +135,7 @@ import java.util.Set;
  * now + delay, ready if the delay is 0, or removed if it is -1. Its delivery count and its expiry stay.
  *
  * <p><b>Counters.</b> {@code enqueued}, {@code acked} and {@code dead} of {@code Counted} grow from 0 while the queue
- * exists. {@code enqueued} is the sequence of the last stored message.
+ * exists. {@code enqueued} counts the stored messages.
  *
  * <p><b>Receipts.</b> {@code Nack} and {@code Extend} need an open delivery: in flight with exactly this receipt, and
  * not timed out by now, even if no sweep has handled the timeout. {@code Ack} also works after the timeout, until the
@@ -150,9 +157,12 @@ import java.util.Set;
  *       stays forgotten. The window of a moved message's id is always 24 h.
  *   <li>If there are other messages, and ready + delayed + in flight would exceed a {@code maxLength} other than 0, it
  *       answers {@code QueueFull} and changes nothing. So it does if the {@link NewMessage#countedBytes} of all of them
- *       would exceed a {@code maxBytes} other than 0. A moving message counts as it was sent.
+ *       would exceed a {@code maxBytes} other than 0. A moving message counts as it was sent, but not for an
+ *       {@code EXCHANGE}. A replaced version doesn't count, and a bound refuses no replacement that doesn't add to its
+ *       sum.
  *   <li>If there are other messages, and the replicated state has reached its budget, it answers {@code StateFull} and
  *       changes nothing. So does a {@code Configure} that would create the queue. {@link QueueTables} exempts moves.
+ *       A version that counts no more bytes than the one it replaces is stored as well.
  *   <li>It stores the other messages.
  * </ol>
  *
@@ -160,7 +170,7 @@ import java.util.Set;
  *
  * <p><b>Redrive</b> moves up to {@code max} ready messages (0: all) to {@code to}, in order and including held-back
  * ones. Their headers and the counter {@code dead} stay as they are. One operation moves at most
- * {@link QueueOp.Redrive#MAX_STEP} messages, and none with a sequence above {@code through}; the answer has the
+ * {@link QueueOp.Redrive#MAX_STEP} messages, and none with a turn above {@code through}; the answer has the
  * {@code through} that was used. With {@code ids} it moves the ready ones among them, regardless of {@code max} and
  * {@code through}.
  *
@@ -207,7 +217,6 @@ public final class QueueTable extends ImageElement<QueueTable> {
     private long epoch;
     private boolean exists;
     private long mark;
-    private long sequence;
 
     /** Only chooses the path of calls. No operation reads it and no snapshot has it, so replicas may differ in it. */
     private boolean isAwaited = true;
@@ -249,6 +258,14 @@ public final class QueueTable extends ImageElement<QueueTable> {
         if (level >= FeatureLevel.V2) {
             memory.hashIds();
         }
+        if (level >= FeatureLevel.V4) {
+            contents.orderGroupsBySends();
+        }
+    }
+
+    /** Returns the feature level whose rules apply. */
+    int level() {
+        return level;
     }
 
     /** Refuses all epochs below this one, as a claim does. */
@@ -358,7 +375,11 @@ public final class QueueTable extends ImageElement<QueueTable> {
             if (!exists && fullAt > 0) {
                 return new QueueAnswer.StateFull(fullAt);
             }
+            boolean isKept = exists && configure.isOnlyIfAbsent();
             create(now);
+            if (isKept) {
+                return new QueueAnswer.Done();
+            }
             deliveries.configure(configure.settings());
             memory.window(configure.settings().deduplicationWindowMillis(), now);
             return new QueueAnswer.Configured(configure.settings());
@@ -445,7 +466,7 @@ public final class QueueTable extends ImageElement<QueueTable> {
                 moving.size(),
                 contents.inFlightCount(),
                 deliveries.dead(),
-                sequence,
+                contents.sequence() - contents.turns(),
                 deliveries.acked(),
                 oldest == null ? 0 : now - oldest.enqueuedMillis,
                 deliveries.isPaused(),
@@ -460,9 +481,9 @@ public final class QueueTable extends ImageElement<QueueTable> {
             }
             return deliveries.receive(receive, now);
         } else if (op instanceof QueueOp.Ack ack) {
-            return deliveries.ack(ack, sequence);
+            return deliveries.ack(ack);
         } else if (op instanceof QueueOp.Nack nack) {
-            return deliveries.nack(nack, now);
+            return deliveries.nack(nack, now, level >= FeatureLevel.V4);
         } else if (op instanceof QueueOp.Extend extend) {
             return deliveries.extend(extend, now);
         } else if (op instanceof QueueOp.Sweep sweep) {
@@ -471,7 +492,7 @@ public final class QueueTable extends ImageElement<QueueTable> {
         } else if (op instanceof QueueOp.ReturnConsumer end) {
             return deliveries.returnConsumer(end.consumer(), now);
         } else if (op instanceof QueueOp.Redrive redrive) {
-            return deliveries.redrive(redrive, sequence);
+            return deliveries.redrive(redrive);
         } else if (op instanceof QueueOp.Reschedule reschedule) {
             return deliveries.reschedule(reschedule, now);
         }
@@ -481,7 +502,7 @@ public final class QueueTable extends ImageElement<QueueTable> {
     private QueueAnswer administer(QueueOp op) {
         if (op instanceof QueueOp.Purge) {
             int purged = contents.size();
-            deliveries.endedWithoutAck(sequence);
+            deliveries.endedWithoutAck(contents.sequence());
             contents.clear();
             return new QueueAnswer.Purged(purged);
         } else if (op instanceof QueueOp.ForgetMoves forget) {
@@ -510,7 +531,7 @@ public final class QueueTable extends ImageElement<QueueTable> {
         memory.clear();
         exists = false;
         mark = 0;
-        sequence = 0;
+        contents.restore(0, 0);
     }
 
     private QueueAnswer enqueue(QueueOp.Enqueue op, long now, long fullAt) {
@@ -518,36 +539,57 @@ public final class QueueTable extends ImageElement<QueueTable> {
         if (first != null) {
             return first;
         }
-        long maxLength = deliveries.settings().maxLength();
-        long maxBytes = deliveries.settings().maxBytes();
-        List<NewMessage> others = maxLength > 0 || maxBytes > 0 || fullAt > 0 ? fresh(op.messages(), now) : List.of();
-        int fresh = others.size();
-        if (fresh > 0 && maxLength > 0 && contents.size() + moving.size() + (long) fresh > maxLength) {
-            return new QueueAnswer.QueueFull(maxLength);
-        }
-        if (fresh > 0 && maxBytes > 0 && countedBytesWith(others) > maxBytes) {
-            return new QueueAnswer.QueueFull(0, maxBytes);
-        }
-        // planted: budget-02.1
-        if (fresh > 0 && fullAt > 0) {
-            return new QueueAnswer.StateFull(fullAt);
+        boolean isLatest = op.kind() == QueueOp.Enqueue.Kind.LATEST;
+        StoredMessage replaced =
+                isLatest ? contents.waitingVersion(op.messages().get(0).group().orElseThrow()) : null;
+        QueueAnswer refusal = refusal(op, replaced, now, fullAt);
+        if (refusal != null) {
+            return refusal;
         }
         create(now);
+        if (replaced != null) {
+            contents.remove(replaced);
+        }
         memory.prune(now, RECEIVE_SWEEP_LIMIT);
         String suffix = "-" + hex(op.nonce(), 8);
         List<QueueAnswer.Enqueued.Item> items = new ArrayList<>(op.messages().size());
         for (NewMessage message : op.messages()) {
-            items.add(store(message, suffix, now));
+            items.add(store(message, isLatest, suffix, now));
         }
         QueueAnswer.Enqueued answer = new QueueAnswer.Enqueued(items);
         memory.answered(op, answer, now);
         return answer;
     }
 
-    private long countedBytesWith(List<NewMessage> more) {
-        return contents.countedBytes()
-                + moving.countedBytes()
-                + more.stream().mapToLong(NewMessage::countedBytes).sum();
+    /**
+     * Returns the refusal of an enqueue for which there is no room; null if its messages fit.
+     *
+     * @param replaced the version that the enqueue removes; null for none
+     */
+    private QueueAnswer refusal(QueueOp.Enqueue op, StoredMessage replaced, long now, long fullAt) {
+        long maxLength = deliveries.settings().maxLength();
+        long maxBytes = deliveries.settings().maxBytes();
+        if (maxLength == 0 && maxBytes == 0 && fullAt == 0) {
+            return null;
+        }
+        List<NewMessage> fresh = fresh(op.messages(), now);
+        long more = fresh.size() - (replaced == null ? 0 : 1);
+        long moreBytes = fresh.stream().mapToLong(NewMessage::countedBytes).sum()
+                - (replaced == null ? 0 : replaced.countedBytes());
+        boolean countsMoving = op.kind() != QueueOp.Enqueue.Kind.EXCHANGE;
+        long length = contents.size() + (countsMoving ? moving.size() : 0L);
+        long bytes = contents.countedBytes() + (countsMoving ? moving.countedBytes() : 0);
+        if (more > 0 && maxLength > 0 && length + more > maxLength) {
+            return new QueueAnswer.QueueFull(maxLength);
+        }
+        if (moreBytes > 0 && maxBytes > 0 && bytes + moreBytes > maxBytes) {
+            return new QueueAnswer.QueueFull(0, maxBytes);
+        }
+        // planted: budget-02.1
+        if (moreBytes > 0 && fullAt > 0) {
+            return new QueueAnswer.StateFull(fullAt);
+        }
+        return null;
     }
 
     /** Returns the messages that no deduplication id keeps out. */
@@ -563,14 +605,14 @@ public final class QueueTable extends ImageElement<QueueTable> {
         return fresh;
     }
 
-    private QueueAnswer.Enqueued.Item store(NewMessage message, String idSuffix, long now) {
+    private QueueAnswer.Enqueued.Item store(NewMessage message, boolean isVersion, String idSuffix, long now) {
         if (message.dedupId().isPresent()) {
             String known = memory.messageOf(message.dedupId().get(), now);
             if (known != null) {
                 return new QueueAnswer.Enqueued.Item(known, true);
             }
         }
-        sequence++;
+        long sequence = contents.nextSequence();
         String id = Long.toString(epoch, 36) + "-" + Long.toString(sequence, 36) + idSuffix;
         StoredMessage stored = new StoredMessage(
                 id,
@@ -581,6 +623,7 @@ public final class QueueTable extends ImageElement<QueueTable> {
                 message.group(),
                 now,
                 expiry(now, message.ttlMillis(), deliveries.settings().retentionMillis()));
+        stored.isVersion = isVersion;
         if (message.delayMillis() > 0) {
             stored.state = MessageState.DELAYED;
             stored.dueMillis = now + message.delayMillis();
@@ -618,10 +661,11 @@ public final class QueueTable extends ImageElement<QueueTable> {
                         deliveries.deadLetterQueue(),
                         deliveries.isPaused(),
                         mark,
-                        sequence,
+                        contents.sequence(),
                         deliveries.dead(),
                         deliveries.acked(),
                         deliveries.firstClean(),
+                        contents.turns(),
                         messages,
                         remembered,
                         movingList))
@@ -643,7 +687,7 @@ public final class QueueTable extends ImageElement<QueueTable> {
         snapshot.contents().ifPresent(c -> {
             exists = true;
             mark = c.timeMillis();
-            sequence = c.sequence();
+            contents.restore(c.sequence(), c.turns());
             deliveries.restore(c);
             memory.window(c.settings().deduplicationWindowMillis(), mark);
         });

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A simple model of {@link QueueTable}: one list that is searched and sorted for each operation. It has no claims.
@@ -33,6 +34,9 @@ final class NaiveQueue {
         String consumer = "";
         boolean isReserved;
         boolean isMarked;
+        boolean isVersion;
+        boolean isPostponed;
+        long turn;
     }
 
     private record Remembered(Object value, long since) {}
@@ -41,7 +45,7 @@ final class NaiveQueue {
     record Leaver(Entry entry, String to, Map<String, String> headers) {}
 
     static final Comparator<Entry> PLACE =
-            Comparator.<Entry>comparingInt(e -> -e.message.priority()).thenComparingLong(e -> e.sequence);
+            Comparator.<Entry>comparingInt(e -> -e.message.priority()).thenComparingLong(e -> e.turn);
     private static final Comparator<Entry> DUE =
             Comparator.<Entry>comparingLong(e -> e.due).thenComparingLong(e -> e.sequence);
     private static final long DAY = 86_400_000;
@@ -54,6 +58,7 @@ final class NaiveQueue {
     QueueSettings settings = QueueSettings.DEFAULT;
     boolean paused;
     long sequence;
+    long enqueued;
     long dead;
     long acked;
     long mark;
@@ -73,6 +78,9 @@ final class NaiveQueue {
 
     /** The budget that the replicated state has reached; 0 while there is room. */
     long fullAt;
+
+    /** Whether the rules are those of feature level 4, and not those of level 2. */
+    boolean isLevelFour;
 
     QueueAnswer apply(QueueOp op, long clock) {
         boolean reads = op instanceof QueueOp.Peek || op instanceof QueueOp.Stats || op instanceof QueueOp.TakeMoves;
@@ -168,6 +176,9 @@ final class NaiveQueue {
 
     private QueueAnswer upkeep(QueueOp op, long now) {
         if (op instanceof QueueOp.Configure o) {
+            if (exists && o.isOnlyIfAbsent()) {
+                return new QueueAnswer.Done();
+            }
             exists = true;
             settings = o.settings();
             graveyard = settings.deadLetter().orElse(graveyard);
@@ -184,9 +195,7 @@ final class NaiveQueue {
             } else if (o.delayMillis() < 0) {
                 entries.remove(entry);
             } else {
-                entry.state = o.delayMillis() > 0 ? MessageState.DELAYED : MessageState.READY;
-                entry.due = o.delayMillis() > 0 ? now + o.delayMillis() : 0;
-                entry.receipt = "";
+                waitFor(entry, o.delayMillis(), "", now);
             }
             return new QueueAnswer.Purged(1);
         } else if (op instanceof QueueOp.Purge) {
@@ -197,8 +206,8 @@ final class NaiveQueue {
         } else if (op instanceof QueueOp.Redrive o) {
             long through = o.through() == 0 ? sequence : o.through();
             List<Entry> leaving = in(MessageState.READY, PLACE).stream()
-                    .filter(e -> e.sequence <= through
-                            && (o.ids().isEmpty() || o.ids().contains(e.id)))
+                    .filter(e ->
+                            e.turn <= through && (o.ids().isEmpty() || o.ids().contains(e.id)))
                     .limit(o.max() == 0 ? QueueOp.Redrive.MAX_STEP : o.max())
                     .toList();
             leaving.forEach(e -> leave(e, o.to(), e.message.headers()));
@@ -221,7 +230,7 @@ final class NaiveQueue {
                     leavers.size(),
                     count(MessageState.IN_FLIGHT),
                     dead,
-                    sequence,
+                    enqueued,
                     acked,
                     age,
                     paused,
@@ -236,6 +245,7 @@ final class NaiveQueue {
             paused = false;
             exists = false;
             sequence = 0;
+            enqueued = 0;
             dead = 0;
             acked = 0;
             unclean = null;
@@ -277,7 +287,10 @@ final class NaiveQueue {
         List<QueueOp.Place> places = new ArrayList<>();
         for (Entry e : in(op.state(), op.state() == MessageState.READY ? PLACE : DUE)) {
             all.add(shown(e, ""));
-            places.add(new QueueOp.Place(e.state == MessageState.READY ? 9 - e.message.priority() : e.due, e.sequence));
+            places.add(
+                    e.state == MessageState.READY
+                            ? new QueueOp.Place(9 - e.message.priority(), e.turn)
+                            : new QueueOp.Place(e.due, e.sequence));
         }
         for (Leaver leaver : op.state() == MessageState.DELAYED ? leavers : List.<Leaver>of()) {
             Delivery e = shown(leaver.entry, "");
@@ -324,31 +337,38 @@ final class NaiveQueue {
                                 op.remember().get().key());
             }
         }
-        long duplicates = 0;
-        long bytes = entries.stream().mapToLong(e -> e.message.countedBytes()).sum()
-                + leavers.stream()
-                        .mapToLong(l -> l.entry.message.countedBytes())
-                        .sum();
+        List<Entry> replaced = op.kind() != QueueOp.Enqueue.Kind.LATEST
+                ? List.of()
+                : versions(op.messages().get(0))
+                        .filter(e -> e.state != MessageState.IN_FLIGHT)
+                        .toList();
+        List<NewMessage> before = new ArrayList<>();
+        entries.forEach(e -> before.add(e.message));
+        if (op.kind() != QueueOp.Enqueue.Kind.EXCHANGE) {
+            leavers.forEach(leaver -> before.add(leaver.entry.message));
+        }
+        List<NewMessage> after = new ArrayList<>(before);
+        replaced.forEach(e -> after.remove(e.message));
         List<String> within = new ArrayList<>();
         for (NewMessage message : op.messages()) {
             String id = message.dedupId().orElse(null);
-            boolean isKnown = id != null && (within.contains(id) || lookUp(dedups, id, now) != null);
-            duplicates += isKnown ? 1 : 0;
-            bytes += isKnown ? 0 : message.countedBytes();
+            if (id == null || !within.contains(id) && lookUp(dedups, id, now) == null) {
+                after.add(message);
+            }
             within.add(id);
         }
-        long fresh = op.messages().size() - duplicates;
-        if (fresh > 0 && settings.maxLength() > 0 && entries.size() + leavers.size() + fresh > settings.maxLength()) {
+        if (settings.maxLength() > 0 && after.size() > Math.max(before.size(), settings.maxLength())) {
             return new QueueAnswer.QueueFull(settings.maxLength());
         }
-        if (fresh > 0 && settings.maxBytes() > 0 && bytes > settings.maxBytes()) {
+        if (settings.maxBytes() > 0 && bytes(after) > Math.max(bytes(before), settings.maxBytes())) {
             return new QueueAnswer.QueueFull(0, settings.maxBytes());
         }
-        if (fresh > 0 && fullAt > 0) {
+        if (fullAt > 0 && bytes(after) > bytes(before)) {
             return new QueueAnswer.StateFull(fullAt);
         }
         exists = true;
         mark = now;
+        entries.removeAll(replaced);
         List<QueueAnswer.Enqueued.Item> items = new ArrayList<>();
         for (NewMessage message : op.messages()) {
             Object known = message.dedupId().isEmpty()
@@ -363,9 +383,20 @@ final class NaiveQueue {
         return answer;
     }
 
+    private static long bytes(List<NewMessage> messages) {
+        return messages.stream().mapToLong(NewMessage::countedBytes).sum();
+    }
+
+    private Stream<Entry> versions(NewMessage ofGroup) {
+        return entries.stream().filter(e -> e.isVersion && e.message.group().equals(ofGroup.group()));
+    }
+
     private String store(NewMessage message, QueueOp.Enqueue op, long now) {
         Entry entry = new Entry();
         entry.sequence = ++sequence;
+        entry.turn = sequence;
+        entry.isVersion = op.kind() == QueueOp.Enqueue.Kind.LATEST;
+        enqueued++;
         entry.id = Long.toString(epoch, 36) + "-" + Long.toString(sequence, 36) + "-"
                 + HexFormat.of().formatHex(op.nonce().array()).substring(0, 16);
         entry.message = message;
@@ -384,8 +415,11 @@ final class NaiveQueue {
     }
 
     private QueueAnswer receive(QueueOp.Receive op, long now) {
-        sweep(256, now);
         boolean isPlain = op.kind() == QueueOp.Receive.Kind.PLAIN;
+        if (!isPlain && unclean == null && isLevelFour) {
+            unclean = new ArrayList<>();
+        }
+        sweep(256, now);
         if (!isPlain && unclean == null) {
             unclean = new ArrayList<>();
         }
@@ -421,7 +455,8 @@ final class NaiveQueue {
                 .filter(e -> e.message.group().isEmpty()
                         || entries.stream()
                                 .filter(o -> o != e && o.message.group().equals(e.message.group()))
-                                .noneMatch(o -> o.state == MessageState.IN_FLIGHT || PLACE.compare(o, e) < 0))
+                                .noneMatch(o -> o.state == MessageState.IN_FLIGHT
+                                        || (isLevelFour ? o.sequence < e.sequence : PLACE.compare(o, e) < 0)))
                 .toList();
     }
 
@@ -442,7 +477,7 @@ final class NaiveQueue {
         }
         for (Entry e : in(MessageState.DELAYED, DUE)) {
             if (e.due <= now && touched < limit) {
-                ready(e, "");
+                waitFor(e, 0, "", now);
                 touched++;
             }
         }
@@ -463,6 +498,7 @@ final class NaiveQueue {
                 open.get().deliveries--;
                 giveBack(open.get(), 0, "", now);
             } else if (op.isPostponed()) {
+                open.get().isPostponed = isLevelFour;
                 open.get().deliveries--;
                 giveBack(open.get(), op.delayMillis(), "", now);
             } else if (op.delayMillis() == QueueTable.INTERRUPTED) {
@@ -494,22 +530,23 @@ final class NaiveQueue {
     }
 
     private void giveBack(Entry e, long delay, String receipt, long now) {
-        if (e.expires <= now) {
+        if (e.expires <= now || e.isVersion && versions(e.message).anyMatch(other -> other.sequence > e.sequence)) {
             entries.remove(e);
-        } else if (delay > 0) {
-            ready(e, "");
-            e.state = MessageState.DELAYED;
-            e.due = now + delay;
         } else {
-            ready(e, receipt);
+            waitFor(e, delay, receipt, now);
         }
     }
 
-    private static void ready(Entry e, String receipt) {
-        e.state = MessageState.READY;
-        e.due = 0;
-        e.receipt = receipt;
+    /** Makes a message delayed, or ready if there is no delay. */
+    private void waitFor(Entry e, long delay, String receipt, long now) {
+        e.state = delay > 0 ? MessageState.DELAYED : MessageState.READY;
+        e.due = delay > 0 ? now + delay : 0;
+        e.receipt = delay > 0 ? "" : receipt;
         e.consumer = "";
+        if (e.state == MessageState.READY && e.isPostponed) {
+            e.isPostponed = false;
+            e.turn = ++sequence;
+        }
     }
 
     private void leave(Entry e, String to, Map<String, String> headers) {

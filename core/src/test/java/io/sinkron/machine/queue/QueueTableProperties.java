@@ -52,8 +52,15 @@ class QueueTableProperties {
                 .ofMaxSize(120);
     }
 
+    /** The step before which the level rises to 4. Many scripts end earlier. */
+    @Provide
+    Arbitrary<Integer> rises() {
+        return Arbitraries.of(0, 0, 10, 30, Integer.MAX_VALUE);
+    }
+
     @Property(tries = 1_500, edgeCases = EdgeCasesMode.NONE)
-    void theTableAnswersAsThePlainListDoes(@ForAll("scripts") List<Step> steps, @ForAll boolean isFirstLevel) {
+    void theTableAnswersAsThePlainListDoes(
+            @ForAll("scripts") List<Step> steps, @ForAll boolean isFirstLevel, @ForAll("rises") int rise) {
         int level = isFirstLevel ? FeatureLevel.V1 : FeatureLevel.V2;
         QueueTable table = new QueueTable("q", new ImageWalk());
         table.raiseLevel(level);
@@ -62,7 +69,14 @@ class QueueTableProperties {
         QueueScript script = new QueueScript();
         Watcher watcher = new Watcher();
         long clock = 1_000_000;
-        for (Step step : steps) {
+        for (int i = 0; i < steps.size(); i++) {
+            if (i == rise && !isFirstLevel) {
+                level = FeatureLevel.V4;
+                table.raiseLevel(level);
+                script.raiseToLevelFour();
+                naive.isLevelFour = true;
+            }
+            Step step = steps.get(i);
             clock += step.waitMillis;
             QueueOp op = script.next(step.kind, step.a, step.b);
             // In some steps the replicated state is at its budget.

@@ -118,6 +118,7 @@ class QueueTablesReadProperties {
                                         c.dead(),
                                         c.acked(),
                                         c.firstClean(),
+                                        c.turns(),
                                         c.messages(),
                                         c.memory(),
                                         c.moving()))))

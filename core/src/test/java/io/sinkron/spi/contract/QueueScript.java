@@ -25,6 +25,12 @@ public final class QueueScript {
     private Optional<QueueOp.Place> next = Optional.empty();
     private int nonces;
     private boolean isLevelOne;
+    private boolean isLevelFour;
+
+    /** Makes the operations of feature level 4 too, from now on. */
+    public void raiseToLevelFour() {
+        isLevelFour = true;
+    }
 
     /** Returns a script that makes only operations of feature level 1. */
     public static QueueScript ofLevelOne() {
@@ -46,7 +52,7 @@ public final class QueueScript {
         int y = Math.floorMod(b, 1_000);
         if (dice < 30) {
             boolean isAgain = y % 5 == 0;
-            return new QueueOp.Enqueue(messages(x, y), remember(x, y), isAgain && nonces > 0 ? nonce(nonces) : nonce());
+            return enqueue(dice, x, y, isAgain);
         } else if (dice < 52) {
             return new QueueOp.Receive(
                     1 + x % 4,
@@ -72,6 +78,26 @@ public final class QueueScript {
         return rare(dice, x, y);
     }
 
+    private QueueOp enqueue(int dice, int x, int y, boolean isAgain) {
+        List<NewMessage> messages = messages(x, y);
+        QueueOp.Enqueue.Kind kind = QueueOp.Enqueue.Kind.PLAIN;
+        if (isLevelFour && dice < 10) {
+            kind = QueueOp.Enqueue.Kind.LATEST;
+            NewMessage m = messages.get(0);
+            messages = List.of(new NewMessage(
+                    m.body(),
+                    m.headers(),
+                    m.priority(),
+                    m.delayMillis(),
+                    m.ttlMillis(),
+                    Optional.empty(),
+                    Optional.of("g" + x % 2)));
+        } else if (isLevelFour && dice < 13) {
+            kind = QueueOp.Enqueue.Kind.EXCHANGE;
+        }
+        return new QueueOp.Enqueue(messages, remember(x, y), isAgain && nonces > 0 ? nonce(nonces) : nonce(), kind);
+    }
+
     /** Of a message that was delivered before. */
     private String id(int x, int y) {
         List<String> some = receipts(x, y);
@@ -81,7 +107,9 @@ public final class QueueScript {
     private QueueOp rare(int dice, int x, int y) {
         return switch (dice) {
             case 86 -> new QueueOp.ReturnConsumer("c" + x % 2);
-            case 87, 88 -> new QueueOp.Configure(settings(x, y).maxBytes(isLevelOne || y % 5 > 1 ? 0 : 800 + 3L * x));
+            case 87, 88 ->
+                new QueueOp.Configure(
+                        settings(x, y).maxBytes(isLevelOne || y % 5 > 1 ? 0 : 800 + 3L * x), isLevelFour && y % 7 == 0);
             case 89 -> x % 4 == 0 ? new QueueOp.Purge() : new QueueOp.Reschedule(id(x, y), y % 3 * 40L - 1);
             case 90 -> x % 4 == 0 ? new QueueOp.Drop() : new QueueOp.Stats();
             case 91, 92 -> new QueueOp.Pause(x % 3 == 0);
