@@ -29,7 +29,7 @@ import java.util.Optional;
  */
 public final class LeaderDuties {
     private static final long NANOS_PER_MILLI = 1_000_000;
-    /** How long free locks may wait to be processed together, and how long before a lost proposal is repeated. */
+    /** How long the leader waits before it repeats a proposal that may be lost. */
     private static final long PASS_PAUSE_NANOS = 50 * NANOS_PER_MILLI;
 
     /** How long the first expired id of the queues waits for others. The view's timers wake the leader often enough. */
@@ -44,6 +44,9 @@ public final class LeaderDuties {
     private final FeatureLevelKeeper levels;
     /** When the lock table's time is checked again, because a proposed {@link LockCommand.PassTime} may get lost. */
     private long nextPassNanos;
+
+    /** The cluster time of the last such proposal. It frees no lock that is kept longer, so that lock needn't wait. */
+    private long passedMillis;
 
     private long nextForgetNanos;
     private boolean isOnDuty;
@@ -194,9 +197,11 @@ public final class LeaderDuties {
             commands.add(new ClusterCommand.LeasesShortened(state.leaseChange()));
         }
         levels.due(state.level(), heardUntil).ifPresent(commands::add);
-        boolean isTimeDue = state.locks().nextFreeMillis() <= clusterTimeMillis
+        long free = state.locks().nextFreeMillis();
+        boolean isTimeDue = free <= clusterTimeMillis
                 || state.answers().nextClientEndMillis() < clusterTimeMillis;
-        if (isTimeDue && heardUntil - nextPassNanos >= 0) {
+        if ((isTimeDue && heardUntil - nextPassNanos >= 0) || (free > passedMillis && free <= clusterTimeMillis)) {
+            passedMillis = clusterTimeMillis;
             nextPassNanos = heardUntil + PASS_PAUSE_NANOS;
             commands.add(new LockCommand.PassTime());
         }
@@ -231,7 +236,7 @@ public final class LeaderDuties {
         }
         long millis = Math.min(Math.max(0, free - clusterTimeMillis), MOST_MILLIS);
         long pass = now + millis * NANOS_PER_MILLI;
-        pass = pass - nextPassNanos < 0 ? nextPassNanos : pass;
+        pass = free <= passedMillis && pass - nextPassNanos < 0 ? nextPassNanos : pass;
         return pass - first < 0 ? pass : first;
     }
 }

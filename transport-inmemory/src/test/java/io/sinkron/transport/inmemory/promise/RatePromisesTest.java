@@ -191,7 +191,7 @@ class RatePromisesTest {
     // Reaching the rate
 
     @ParameterizedTest
-    @ValueSource(ints = {100})
+    @ValueSource(ints = {100, 400})
     void consumersWithAPrefetchOfOneReachTheirRate(int perSecond) {
         start(false);
         send(2 * perSecond);
