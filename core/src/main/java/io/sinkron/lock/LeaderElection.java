@@ -1,6 +1,8 @@
 package io.sinkron.lock;
 
+import io.sinkron.NodeId;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * A candidate in an election: of all candidates of one name in the cluster, one leads at a time. {@link LockOperations#elect} starts it, and closing it ends it. Thread-safe.
@@ -8,6 +10,23 @@ import java.time.Duration;
 public interface LeaderElection extends AutoCloseable {
     /** {@return whether this candidate surely leads, by this node's own clock} */
     boolean isLeader();
+
+    /**
+     * Asks the cluster which node leads. The answer is for people and for routing: it may be outdated when it arrives,
+     * so only {@link Term#isValid} and the fencing token permit a leader's work. A leader that has crashed is named until
+     * its session ends. Also works after {@link #close}.
+     *
+     * <pre>{@code
+     * System.out.println(election.leader().map(node -> node + " leads").orElse("no leader"));
+     * }</pre>
+     *
+     * @return the member or client of the leading candidate, as its {@link io.sinkron.cluster.ClusterService#self} names
+     *     it; empty if no candidate leads
+     * @throws io.sinkron.UnavailableException if the cluster doesn't answer in time
+     */
+    default Optional<NodeId> leader() {
+        throw new UnsupportedOperationException("leader");
+    }
 
     /**
      * Gives the leadership up and stands no more. {@link Term#awaitLoss} returns at once. Waits up to ten seconds for the task to return; the next candidate leads

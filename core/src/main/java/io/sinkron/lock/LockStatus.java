@@ -31,8 +31,23 @@ public record LockStatus(String lock, List<Holder> holders, List<Waiter> waiters
      * @param mode how it holds the lock
      * @param token the fencing token of the hold
      * @param holds how often it has taken the lock and not given it back, from 1
+     * @param label the {@linkplain LockRequest#label(String) label} of the request that began the hold; by default the
+     *     names of its node and thread. Empty below feature level 3, and at a client whose member runs a release before
+     *     0.4.0
      */
-    public record Holder(LockOwner owner, LockMode mode, long token, int holds) {}
+    public record Holder(LockOwner owner, LockMode mode, long token, int holds, String label) {
+        /**
+         * Creates a holder without a label.
+         *
+         * @param owner the owner
+         * @param mode how it holds the lock
+         * @param token the fencing token of the hold
+         * @param holds how often it has taken the lock and not given it back
+         */
+        public Holder(LockOwner owner, LockMode mode, long token, int holds) {
+            this(owner, mode, token, holds, "");
+        }
+    }
 
     /**
      * An owner that waits for a lock.
@@ -41,6 +56,20 @@ public record LockStatus(String lock, List<Holder> holders, List<Waiter> waiters
      * @param mode how it wants to hold the lock
      * @param position its place in the lock's queue, from 1
      * @param waitedMillis how long it has waited, in milliseconds
+     * @param label the {@linkplain LockRequest#label(String) label} of its request; by default the names of its node and
+     *     thread. Empty at a client whose member runs a release before 0.4.0
      */
-    public record Waiter(LockOwner owner, LockMode mode, int position, long waitedMillis) {}
+    public record Waiter(LockOwner owner, LockMode mode, int position, long waitedMillis, String label) {
+        /**
+         * Creates a waiter without a label.
+         *
+         * @param owner the owner
+         * @param mode how it wants to hold the lock
+         * @param position its place in the lock's queue, from 1
+         * @param waitedMillis how long it has waited, in milliseconds
+         */
+        public Waiter(LockOwner owner, LockMode mode, int position, long waitedMillis) {
+            this(owner, mode, position, waitedMillis, "");
+        }
+    }
 }

@@ -29,7 +29,7 @@ public final class LockTimeoutException extends SinkronException {
 
     /**
      * {@return the owners that held the lock at the end of the wait, the oldest first; at most {@link LockLimits#holdersNamed}} Empty if the lock had no holder ({@link LockRequest#holdAtLeast}),
-     * and for an exception that was serialized.
+     * and for an exception that was serialized. Only the first one has its label.
      */
     public List<Holder> holders() {
         return holders == null ? List.of() : holders;

@@ -16,6 +16,7 @@ import io.sinkron.cluster.ChangeInProgressException;
 import io.sinkron.cluster.NoSuchMemberException;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.lock.DeadlockException;
+import io.sinkron.lock.LockStatus.Holder;
 import io.sinkron.lock.LockTimeoutException;
 import io.sinkron.lock.NotHolderException;
 import io.sinkron.lock.SessionExpiredException;
@@ -26,6 +27,8 @@ import io.sinkron.queue.NoSuchQueueException;
 import io.sinkron.queue.QueueFullException;
 import io.sinkron.spi.QueueAnswer;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Supplier;
 
 /** Converts answers to values, and refusals to exceptions that tell the caller what to do. */
@@ -58,6 +61,17 @@ public final class Refusals {
                 : answer;
     }
 
+    /** The refusal is replicated, and so has only the label of the first holder. */
+    private static List<Holder> labelledHolders(LockAnswer.LockTimeout timeout) {
+        List<Holder> holders = new ArrayList<>(timeout.holders());
+        if (!holders.isEmpty()) {
+            Holder first = holders.get(0);
+            holders.set(
+                    0, new Holder(first.owner(), first.mode(), first.token(), first.holds(), timeout.holderLabel()));
+        }
+        return holders;
+    }
+
     /** Adds to the refusal of a full state what fills it, as far as this node has applied the log. */
     static Answer withContents(Answer answer, Supplier<NodeStatus> status) {
         if (answer instanceof Refusal.StateFull full) {
@@ -80,7 +94,8 @@ public final class Refusals {
             return new DeadlockException(deadlock, deadlock.cycle());
         }
         if (refusal instanceof LockAnswer.LockTimeout timeout) {
-            return new LockTimeoutException(refusal, timeout.holders(), Duration.ofMillis(timeout.waitedMillis()));
+            return new LockTimeoutException(
+                    refusal, labelledHolders(timeout), Duration.ofMillis(timeout.waitedMillis()));
         }
         if (refusal instanceof LockAnswer.TooMany full) {
             return new UnavailableException(new Refusal.Overloaded(full.limit(), full.maximum()));

@@ -64,9 +64,11 @@ import io.sinkron.machine.lock.LockRecord.TicketImage;
 import io.sinkron.machine.lock.LockRecord.WaitImage;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.wire.LockWire.LockAnswerWire;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * The binary form of the lock table's messages, commands and answers. Type bytes: messages 48 to 63, commands 16 to 47,
@@ -265,6 +267,8 @@ public final class LockWire {
         private static final int SESSION_VIEWS = 24;
         private static final int GRANTED_ALL = 25;
         private static final int TICKS = 26;
+        private static final int LOCK_VIEW_WITH_LABELS = 27;
+        private static final int LOCK_VIEWS_WITH_LABELS = 28;
         private static final int LOCK_TIMEOUT = 32;
         private static final int WAIT_CANCELLED = 33;
         private static final int DEADLOCK = 34;
@@ -321,6 +325,11 @@ public final class LockWire {
             if (answer instanceof ForceReleased a) {
                 out.u8(FORCE_RELEASED).text(a.lock());
                 out.list(a.released(), LockAnswerWire::owner);
+            } else if (answer instanceof LockView a && out.knows(FeatureLevel.V4) && hasLabels(List.of(a))) {
+                labelledView(out.u8(LOCK_VIEW_WITH_LABELS), a);
+            } else if (answer instanceof LockViews a && out.knows(FeatureLevel.V4) && hasLabels(a.locks())) {
+                out.u8(LOCK_VIEWS_WITH_LABELS).list(a.locks(), LockAnswerWire::labelledView);
+                out.text(a.next());
             } else if (answer instanceof LockView a) {
                 view(out.u8(LOCK_VIEW), a);
             } else if (answer instanceof LockViews a) {
@@ -349,6 +358,10 @@ public final class LockWire {
                 case FORCE_RELEASED -> new ForceReleased(in.text(), in.list(2, LockAnswerWire::owner));
                 case LOCK_VIEW -> view(in);
                 case LOCK_VIEWS -> new LockViews(in.list(4, LockAnswerWire::view), in.text());
+                case LOCK_VIEW_WITH_LABELS ->
+                    withLabels(in, List.of(labelledView(in))).get(0);
+                case LOCK_VIEWS_WITH_LABELS ->
+                    new LockViews(withLabels(in, in.list(4, LockAnswerWire::labelledView)), in.text());
                 case GRAPH_VIEW ->
                     new GraphView(in.list(5, LockAnswerWire::edge), in.list(2, LockAnswerWire::refusedCycle));
                 case SESSION_VIEWS -> new SessionViews(in.list(6, LockAnswerWire::session));
@@ -458,6 +471,42 @@ public final class LockWire {
         private static LockView view(WireReader in) throws MalformedMessageException {
             return new LockView(
                     in.text(), in.list(5, LockAnswerWire::holder), in.list(5, LockAnswerWire::waiter), in.varint());
+        }
+
+        private static boolean hasLabels(List<LockView> views) {
+            return views.stream()
+                    .flatMap(view -> Stream.concat(
+                            view.holders().stream().map(Holder::label),
+                            view.waiters().stream().map(Waiter::label)))
+                    .anyMatch(label -> !label.isEmpty());
+        }
+
+        /** Checks views of a form that is only written if they have a label. */
+        private static List<LockView> withLabels(WireReader in, List<LockView> views) throws MalformedMessageException {
+            if (!hasLabels(views) || !in.knows(FeatureLevel.V4)) {
+                throw in.malformed("the labels of a lock are empty, or unknown to this version");
+            }
+            return views;
+        }
+
+        /** Writes a view, then the labels of its holders and waiters. */
+        private static void labelledView(WireWriter out, LockView view) {
+            view(out, view);
+            view.holders().forEach(holder -> out.text(holder.label()));
+            view.waiters().forEach(waiter -> out.text(waiter.label()));
+        }
+
+        private static LockView labelledView(WireReader in) throws MalformedMessageException {
+            LockView plain = view(in);
+            List<Holder> holders = new ArrayList<>();
+            for (Holder each : plain.holders()) {
+                holders.add(new Holder(each.owner(), each.mode(), each.token(), each.holds(), in.text()));
+            }
+            List<Waiter> waiters = new ArrayList<>();
+            for (Waiter each : plain.waiters()) {
+                waiters.add(new Waiter(each.owner(), each.mode(), each.position(), each.waitedMillis(), in.text()));
+            }
+            return new LockView(plain.lock(), holders, waiters, plain.keptMillis());
         }
 
         private static void edge(WireWriter out, Edge edge) {

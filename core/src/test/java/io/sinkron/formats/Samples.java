@@ -2,6 +2,9 @@ package io.sinkron.formats;
 
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
+import io.sinkron.lock.LockMode;
+import io.sinkron.lock.LockOwner;
+import io.sinkron.lock.LockStatus.Holder;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -26,6 +29,12 @@ import java.util.TreeSet;
  */
 public final class Samples {
     private final Map<Class<?>, List<Object>> known = new LinkedHashMap<>();
+
+    /** Holders get no label, because the replicated refusal of a busy lock can't carry one. */
+    public Samples() {
+        LockOwner owner = new LockOwner("session", "name");
+        with(Holder.class, new Holder(owner, LockMode.SHARED, 3, 4), new Holder(owner, LockMode.EXCLUSIVE, 3, 4));
+    }
 
     /** Uses these values for a type, instead of making some. */
     public Samples with(Class<?> type, Object... values) {

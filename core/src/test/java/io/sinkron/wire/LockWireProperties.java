@@ -300,8 +300,8 @@ class LockWireProperties {
         private LockView view() {
             return new LockView(
                     text(),
-                    List.of(holder()),
-                    List.of(new LockStatus.Waiter(owner(), mode(), depth(), number())),
+                    List.of(new Holder(owner(), mode(), number(), depth(), text())),
+                    List.of(new LockStatus.Waiter(owner(), mode(), depth(), number(), text())),
                     number());
         }
 

@@ -677,7 +677,7 @@ public final class LockTable {
     private LockTimeout timeout(Lock lock, long waitedMillis) {
         return new LockTimeout(
                 lock.name,
-                LockReader.holders(lock, state.limits.holdersNamed()),
+                LockReader.holders(lock, state.limits.holdersNamed(), false),
                 waitedMillis,
                 lock.keptMillis(state.stampMillis),
                 lock.firstHold == null ? "" : lock.firstHold.label);
@@ -791,10 +791,11 @@ public final class LockTable {
         }
 
         /** Returns the first holders, in order of their grants. */
-        static List<Holder> holders(Lock lock, int most) {
+        static List<Holder> holders(Lock lock, int most, boolean withLabels) {
             List<Holder> holders = new ArrayList<>(Math.min(most, lock.holders));
             for (Hold hold = lock.firstHold; hold != null && holders.size() < most; hold = hold.nextInLock) {
-                holders.add(new Holder(hold.owner.id(), hold.mode, hold.token, hold.depth));
+                holders.add(
+                        new Holder(hold.owner.id(), hold.mode, hold.token, hold.depth, withLabels ? hold.label : ""));
             }
             return holders;
         }
@@ -808,10 +809,15 @@ public final class LockTable {
             List<Waiter> waiters = new ArrayList<>();
             for (Wait wait : places(lock)) {
                 long since = wait.request.tickets.iterator().next().sinceMillis();
-                waiters.add(
-                        new Waiter(wait.owner.id(), wait.mode, waiters.size() + 1, Math.max(0, stampMillis - since)));
+                waiters.add(new Waiter(
+                        wait.owner.id(),
+                        wait.mode,
+                        waiters.size() + 1,
+                        Math.max(0, stampMillis - since),
+                        wait.request.label));
             }
-            return new LockView(lock.name, holders(lock, Integer.MAX_VALUE), waiters, lock.keptMillis(stampMillis));
+            return new LockView(
+                    lock.name, holders(lock, Integer.MAX_VALUE, true), waiters, lock.keptMillis(stampMillis));
         }
 
         /** Returns all places in order: upgrades come before the queue. */

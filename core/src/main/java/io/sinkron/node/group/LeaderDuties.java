@@ -198,8 +198,7 @@ public final class LeaderDuties {
         }
         levels.due(state.level(), heardUntil).ifPresent(commands::add);
         long free = state.locks().nextFreeMillis();
-        boolean isTimeDue = free <= clusterTimeMillis
-                || state.answers().nextClientEndMillis() < clusterTimeMillis;
+        boolean isTimeDue = free <= clusterTimeMillis || state.answers().nextClientEndMillis() < clusterTimeMillis;
         if ((isTimeDue && heardUntil - nextPassNanos >= 0) || (free > passedMillis && free <= clusterTimeMillis)) {
             passedMillis = clusterTimeMillis;
             nextPassNanos = heardUntil + PASS_PAUSE_NANOS;

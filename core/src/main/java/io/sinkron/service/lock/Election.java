@@ -1,14 +1,20 @@
 package io.sinkron.service.lock;
 
+import io.sinkron.CallOptions;
+import io.sinkron.NodeId;
 import io.sinkron.SinkronException;
 import io.sinkron.UnavailableException;
 import io.sinkron.lock.LeaderElection;
 import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockStatus.Holder;
 import io.sinkron.lock.LockTimeoutException;
+import io.sinkron.lock.SessionExpiredException;
 import io.sinkron.runtime.Platform;
 import io.sinkron.service.Blocking;
 import io.sinkron.service.Calls;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -140,6 +146,24 @@ final class Election implements LeaderElection {
     @Override
     public synchronized boolean isLeader() {
         return term != null && term.isValid();
+    }
+
+    @Override
+    public Optional<NodeId> leader() {
+        LockReports reports = new LockReports(calls);
+        while (true) {
+            List<Holder> holders = reports.status(name).holders();
+            if (holders.isEmpty()) {
+                return Optional.empty();
+            }
+            String session = holders.get(0).owner().session();
+            try {
+                return Optional.of(Blocking.join(() -> reports.sessionAsync(session, CallOptions.DEFAULT))
+                        .node());
+            } catch (SessionExpiredException gone) {
+                // The leader has ended between the two reads, so the lock has another holder or none.
+            }
+        }
     }
 
     /** Ends the wait or the term, and stands no more. Returns at once; done when the task has returned. */

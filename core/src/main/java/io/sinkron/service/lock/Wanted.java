@@ -41,6 +41,7 @@ record Wanted(
     static final Duration LONGEST_WAIT = Duration.ofDays(36_500);
 
     private static final int MAX_LABEL_CHARACTERS = 40;
+    private static final int MIN_THREAD_CHARACTERS = 20;
 
     static Wanted one(LockRequest request) {
         return checked(List.of(request), false, 0, LockRequest.MAX_WAIT);
@@ -111,9 +112,11 @@ record Wanted(
         if (!first().label().isEmpty()) {
             return this;
         }
-        String label =
-                calls.port().status().self() + "/" + Thread.currentThread().getName();
-        String cut = label.substring(0, Math.min(label.length(), MAX_LABEL_CHARACTERS));
+        // The node's name stays whole, because the names of pods often differ only at their ends.
+        String node = calls.port().status().self() + "/";
+        String label = node + Thread.currentThread().getName();
+        int most = Math.max(MAX_LABEL_CHARACTERS, node.length() + MIN_THREAD_CHARACTERS);
+        String cut = label.substring(0, Math.min(label.length(), most));
         // The cut may fall inside a character, whose half this replaces.
         return withFirst(first().label(new String(cut.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8)));
     }

@@ -341,7 +341,9 @@ class LockTableTest {
                 new LockAnswer.LockView(
                         "L",
                         List.of(new Holder(owner("s1/a"), S, token, 1)),
-                        List.of(new Waiter(owner("s2/a"), E, 1, 30), new Waiter(owner("s3/a"), S, 2, 0)),
+                        List.of(
+                                new Waiter(owner("s2/a"), E, 1, 30, "label of s2/a"),
+                                new Waiter(owner("s3/a"), S, 2, 0, "label of s3/a")),
                         0),
                 script.view("L"));
         assertEquals(new LockAnswer.LockView("free", List.of(), List.of(), 0), script.view("free"));

@@ -51,6 +51,7 @@ class NaiveLockState {
     /** An acquire of one lock, or of several. */
     static final class Request {
         LockOwner owner;
+        String label;
         Remember remember;
         DeadlockPolicy onDeadlock;
         LockCommand.Terms terms;
@@ -63,6 +64,7 @@ class NaiveLockState {
             Request request = new Request();
             if (command instanceof LockCommand.Acquire c) {
                 request.owner = c.owner();
+                request.label = c.label();
                 request.remember = c.remember().orElse(null);
                 request.onDeadlock = c.onDeadlock();
                 request.terms = c.terms();
@@ -70,6 +72,7 @@ class NaiveLockState {
             } else {
                 LockCommand.AcquireAll c = (LockCommand.AcquireAll) command;
                 request.owner = c.owner();
+                request.label = c.label();
                 request.remember = c.remember().orElse(null);
                 request.onDeadlock = c.onDeadlock();
                 request.terms = LockCommand.Terms.USUAL;
@@ -134,7 +137,8 @@ class NaiveLockState {
         List<LockStatus.Waiter> waiters = new ArrayList<>();
         for (Place place : lines.getOrDefault(lock, List.of())) {
             long since = place.requests.get(0).since.values().iterator().next();
-            waiters.add(new LockStatus.Waiter(place.owner, place.mode(), waiters.size() + 1, stamp - since));
+            waiters.add(new LockStatus.Waiter(
+                    place.owner, place.mode(), waiters.size() + 1, stamp - since, place.requests.get(0).label));
         }
         return new LockAnswer.LockView(lock, named(holders(lock), Integer.MAX_VALUE), waiters, keptMillis(lock));
     }
