@@ -1,18 +1,20 @@
 package io.sinkron.bucket4j;
 
+import io.github.bucket4j.BucketExceptions;
 import io.github.bucket4j.distributed.ExpirationAfterWriteStrategy;
 import io.github.bucket4j.distributed.proxy.AbstractProxyManagerBuilder;
 import io.github.bucket4j.distributed.proxy.generic.compare_and_swap.AbstractCompareAndSwapBasedProxyManager;
 import io.github.bucket4j.distributed.proxy.generic.compare_and_swap.AsyncCompareAndSwapOperation;
 import io.github.bucket4j.distributed.proxy.generic.compare_and_swap.CompareAndSwapOperation;
-import io.github.bucket4j.distributed.remote.RemoteBucketState;
+import io.github.bucket4j.distributed.remote.CommandResult;
+import io.github.bucket4j.distributed.remote.Request;
 import io.sinkron.CallOptions;
-import io.sinkron.cache.CacheConfig;
-import io.sinkron.cache.CacheEntry;
+import io.sinkron.Refusal;
+import io.sinkron.UnavailableException;
 import io.sinkron.cache.CoherentCache;
-import io.sinkron.cache.PutOptions;
 import io.sinkron.cache.ReadMode;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -32,26 +34,41 @@ import org.jspecify.annotations.Nullable;
  * boolean isAllowed = buckets.getProxy(userId, () -> perUser).tryConsume(1);
  * }</pre>
  *
- * <p>Each change of a bucket is a read and a write that needs the version read, and Bucket4j repeats both after a
- * conflict. Calls fail with the {@link io.sinkron.SinkronException} family. Bucket4j refills by the wall clock of the
- * calling process, so keep the clocks synchronized. Thread-safe.
+ * <p>A bucket is changed in {@link CoherentCache#compute}, so processes get it in turn, and no change is repeated after
+ * a conflict. The calls that wait for a bucket at one proxy manager share one write, so use one proxy manager in a
+ * process. A call that changes nothing, such as one that an empty bucket refuses, is answered from the local copy.
+ * Bucket4j refills by the wall clock of the calling process, so keep the clocks synchronized. Thread-safe.
  *
- * <p>An idle bucket expires 10 s after it is full again; {@link Builder#expirationAfterWrite} changes that. A bucket
- * that needs more than 30 days for that stays until {@link #removeProxy} removes it.
+ * <p>A call ends within {@link Builder#requestTimeout}, or else within the cache's {@code timeout}. It fails with the
+ * {@link io.sinkron.SinkronException} family, or with Bucket4j's {@code TimeoutException} if its request timeout passes
+ * between two steps. At most 65,536 blocked and as many asynchronous calls may wait for one bucket.
+ *
+ * <p>An idle bucket expires 10 s after it is full again; {@link Builder#expirationAfterWrite} changes that. If its last
+ * calls were concurrent, it may stay up to four times as long and 1.5 s more, which changes no limit. A bucket that needs
+ * more than 30 days to fill stays until {@link #removeProxy} removes it.
  *
  * @param <K> the keys of the buckets
  */
 public final class SinkronProxyManager<K> extends AbstractCompareAndSwapBasedProxyManager<K> {
     private static final Duration KEPT_WHEN_FULL = Duration.ofSeconds(10);
+    private static final Duration MILLISECOND = Duration.ofMillis(1);
 
     private final CoherentCache<K, byte[]> cache;
     private final ExpirationAfterWriteStrategy expiration;
+    private final Duration timeout;
+    private final BucketQueue.Rules rules = new Options();
+    private final BucketQueues<K> queues;
 
     private SinkronProxyManager(Builder<K> builder) {
         super(builder.getClientSideConfig());
         this.cache = builder.cache;
         this.expiration = builder.getExpirationAfterWrite()
                 .orElse(ExpirationAfterWriteStrategy.basedOnTimeForRefillingBucketUpToMax(KEPT_WHEN_FULL));
+        this.timeout = builder.getClientSideConfig()
+                .getRequestTimeoutNanos()
+                .map(Duration::ofNanos)
+                .orElse(cache.config().timeout());
+        this.queues = new BucketQueues<>(cache, rules);
     }
 
     /**
@@ -66,73 +83,66 @@ public final class SinkronProxyManager<K> extends AbstractCompareAndSwapBasedPro
     }
 
     @Override
-    protected AsyncCompareAndSwapOperation beginAsyncCompareAndSwapOperation(K key) {
-        return new Change(key);
-    }
-
-    @Override
-    protected CompareAndSwapOperation beginCompareAndSwapOperation(K key) {
-        Change change = new Change(key);
-        return new CompareAndSwapOperation() {
-            @Override
-            public Optional<byte[]> getStateData(Optional<Long> timeoutNanos) {
-                return join(change.getStateData(timeoutNanos));
-            }
-
-            @Override
-            public boolean compareAndSwap(
-                    byte @Nullable [] before, byte[] after, RemoteBucketState state, Optional<Long> timeoutNanos) {
-                return join(change.compareAndSwap(before, after, state, timeoutNanos));
-            }
-        };
-    }
-
-    private static <T> T join(CompletableFuture<T> call) {
+    public <T> CommandResult<T> execute(K key, Request<T> request) {
+        BucketCall<T> call = new BucketCall<>(request, System.nanoTime() + timeout.toNanos());
+        if (!endsWithLocalCopy(key, call)) {
+            queues.call(key, call);
+        }
         try {
-            return call.join();
+            return call.result.join();
         } catch (CompletionException failed) {
             throw failed.getCause() instanceof RuntimeException cause ? cause : failed;
         }
     }
 
-    /** One read of a bucket, and the write that follows it. */
-    private final class Change implements AsyncCompareAndSwapOperation {
-        private final K key;
-
-        /** The version that was read; 0 for an absent bucket. */
-        private volatile long version;
-
-        Change(K key) {
-            this.key = key;
-        }
-
-        @Override
-        public CompletableFuture<Optional<byte[]>> getStateData(Optional<Long> timeoutNanos) {
-            return cache.getAsync(key, ReadMode.STRICT, options(timeoutNanos)).thenApply(entry -> {
-                version = entry.map(CacheEntry::version).orElse(0L);
-                return entry.map(CacheEntry::value);
-            });
-        }
-
-        @Override
-        public CompletableFuture<Boolean> compareAndSwap(
-                byte @Nullable [] before, byte[] after, RemoteBucketState state, Optional<Long> timeoutNanos) {
-            long millis = expiration.calculateTimeToLiveMillis(state, currentTimeNanos());
-            // A bucket that expired early would come back full.
-            boolean isKept = millis < 0 || millis > CacheConfig.MAX_TTL_MILLIS;
-            PutOptions how = PutOptions.DEFAULT.timeToLive(Duration.ofMillis(isKept ? 0 : Math.max(1, millis)));
-            return version == 0
-                    ? cache.putIfAbsentAsync(key, after, how, options(timeoutNanos))
-                            .thenApply(Optional::isEmpty)
-                    : cache.replaceIfVersionAsync(key, version, after, how, options(timeoutNanos))
-                            .thenApply(written -> written.isPresent());
+    @Override
+    public <T> CompletableFuture<CommandResult<T>> executeAsync(K key, Request<T> request) {
+        BucketCall<T> call = new BucketCall<>(request, System.nanoTime() + timeout.toNanos());
+        try {
+            if (!endsWithLocalCopy(key, call)) {
+                queues.begin(key, call);
+            }
+            return call.result;
+        } catch (RuntimeException refused) {
+            return CompletableFuture.failedFuture(refused);
         }
     }
 
-    private CallOptions options(Optional<Long> timeoutNanos) {
-        return CallOptions.DEFAULT.within(timeoutNanos
-                .map(nanos -> Duration.ofNanos(nanos).plusMillis(1))
-                .orElse(cache.config().timeout()));
+    /** Ends a call that changes nothing, if this process has a valid copy of the bucket. Such calls need no queue. */
+    private boolean endsWithLocalCopy(K key, BucketCall<?> call) {
+        Optional<Batch> unchanged = cache.getIfLocal(key, ReadMode.STRICT)
+                .map(copy -> rules.run(List.of(call), copy.value()))
+                .filter(batch -> batch.changed == null);
+        unchanged.ifPresent(batch -> batch.ends.forEach(Runnable::run));
+        return unchanged.isPresent();
+    }
+
+    private final class Options implements BucketQueue.Rules {
+        @Override
+        public Batch run(List<BucketCall<?>> calls, byte @Nullable [] stored) {
+            return Batch.run(calls, stored, SinkronProxyManager.this::currentTimeNanos, expiration);
+        }
+
+        @Override
+        public RuntimeException tooLate(BucketCall<?> call) {
+            long elapsedNanos = System.nanoTime() - call.deadlineNanos + timeout.toNanos();
+            return getClientSideConfig().getRequestTimeoutNanos().isPresent()
+                    ? BucketExceptions.timeoutReached(elapsedNanos, timeout.toNanos())
+                    : new UnavailableException(new Refusal.Unavailable(
+                            "the bucket's earlier calls have not ended within the cache's timeout, " + timeout, 1));
+        }
+    }
+
+    /** Only the superclass's {@code execute} calls this. The superclass stays for programs that name it. */
+    @Override
+    protected CompareAndSwapOperation beginCompareAndSwapOperation(K key) {
+        throw new UnsupportedOperationException("buckets are changed by compute");
+    }
+
+    /** Only the superclass's {@code executeAsync} calls this. */
+    @Override
+    protected AsyncCompareAndSwapOperation beginAsyncCompareAndSwapOperation(K key) {
+        throw new UnsupportedOperationException("buckets are changed by compute");
     }
 
     @Override
@@ -142,7 +152,8 @@ public final class SinkronProxyManager<K> extends AbstractCompareAndSwapBasedPro
 
     @Override
     protected CompletableFuture<Void> removeAsync(K key) {
-        return cache.removeAsync(key, options(getClientSideConfig().getRequestTimeoutNanos()))
+        return cache.removeAsync(
+                        key, CallOptions.DEFAULT.within(timeout.compareTo(MILLISECOND) < 0 ? MILLISECOND : timeout))
                 .thenAccept(wasThere -> {});
     }
 

@@ -1,0 +1,235 @@
+package io.sinkron.bucket4j;
+
+import io.sinkron.CallOptions;
+import io.sinkron.IndeterminateException;
+import io.sinkron.Refusal;
+import io.sinkron.UnavailableException;
+import io.sinkron.cache.CacheConfig;
+import io.sinkron.cache.CacheEntry;
+import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.PutOptions;
+import io.sinkron.cache.ReadMode;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calls of one process that wait for one bucket, in the order of their arrival. They are served in steps, one step
+ * at a time, and each step is one call of the cache:
+ *
+ * <ul>
+ * <li>A <em>read</em> comes first. It ends the calls if they change nothing, as when the bucket is empty. So refused
+ *     calls take no copy from other processes.
+ * <li>A <em>write</em> runs all calls that wait in one {@code compute}. The cluster gives the key to the processes in
+ *     turn, so none starves. Further writes follow without a read while they change the bucket.
+ * </ul>
+ *
+ * <p>{@code compute} needs the entry's time to live before its function runs, so a write takes that from the step
+ * before. If the bucket turns out to need another one, the write is given up, and repeated with a reserve.
+ *
+ * <p>A step ends by the deadline of the first call, which is the earliest. So no call needs a timer. Calls may be added
+ * on any thread.
+ */
+final class BucketQueue<K> {
+    /** The most calls that wait for one bucket. */
+    static final int MAX_CALLS = 65_536;
+
+    /** The most calls of one step. Their commands take a few milliseconds, in which other processes wait. */
+    private static final int MAX_BATCH = 1_024;
+
+    private static final long RESERVE_MILLIS = 500;
+    private static final long UNKNOWN = 0;
+
+    private final CoherentCache<K, byte[]> cache;
+    private final K key;
+    private final Rules rules;
+    private final Deque<BucketCall<?>> calls = new ArrayDeque<>();
+
+    /** The time to live of the next write; {@link #UNKNOWN} if a read comes next. */
+    private long lifeMillis = UNKNOWN;
+
+    /** Whether the bucket has needed another time to live than a write had. */
+    private boolean needsReserve;
+
+    /** The options of the proxy manager. */
+    interface Rules {
+        /** Runs calls on a stored bucket; null for an absent one. */
+        Batch run(List<BucketCall<?>> calls, byte @Nullable [] stored);
+
+        /** Returns the failure of a call whose time is over, and that had no effect. */
+        RuntimeException tooLate(BucketCall<?> call);
+    }
+
+    /**
+     * A step that has begun.
+     *
+     * @param done completes when the cache has answered
+     * @param end waits for that answer, takes the calls that it ends out of the queue, and returns their last steps
+     */
+    record Step(CompletableFuture<?> done, Supplier<List<Runnable>> end) {}
+
+    /** Ends the function of a write so that nothing is written. */
+    private static final class NotWritten extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        private final transient Batch batch;
+
+        NotWritten(Batch batch) {
+            super("the bucket is unchanged, or needs another time to live", null, false, false);
+            this.batch = batch;
+        }
+    }
+
+    BucketQueue(CoherentCache<K, byte[]> cache, K key, Rules rules) {
+        this.cache = cache;
+        this.key = key;
+        this.rules = rules;
+    }
+
+    /** Adds a call; throws {@link UnavailableException} if too many wait. */
+    synchronized void add(BucketCall<?> call) {
+        if (calls.size() >= MAX_CALLS) {
+            throw new UnavailableException(new Refusal.Overloaded("waiting calls of one bucket", MAX_CALLS));
+        }
+        calls.add(call);
+    }
+
+    /** Returns the call that has waited longest; null if there is none. */
+    synchronized @Nullable BucketCall<?> first() {
+        return calls.peek();
+    }
+
+    private synchronized List<BucketCall<?>> waiting(long latestDeadlineNanos) {
+        return calls.stream()
+                .takeWhile(call -> call.deadlineNanos - latestDeadlineNanos <= 0)
+                .limit(MAX_BATCH)
+                .toList();
+    }
+
+    private synchronized List<Runnable> finish(Batch batch) {
+        batch.ends.forEach(end -> calls.remove());
+        return batch.ends;
+    }
+
+    private synchronized List<Runnable> fail(int count, Throwable failure) {
+        List<Runnable> ends = new ArrayList<>();
+        while (ends.size() < count) {
+            ends.add(calls.remove().failing(failure));
+        }
+        return ends;
+    }
+
+    /** Begins the next step. The step before must have ended. */
+    Step begin(BucketCall<?> first) {
+        long leftNanos = first.deadlineNanos - System.nanoTime();
+        // A call with much more time than the first doesn't share its step, whose outcome may stay unknown.
+        long latest = first.deadlineNanos + leftNanos;
+        try {
+            if (leftNanos <= 0) {
+                throw rules.tooLate(first);
+            }
+            CallOptions options =
+                    CallOptions.DEFAULT.within(Duration.ofNanos(leftNanos).plusMillis(1));
+            return lifeMillis == UNKNOWN ? read(options, latest) : write(options, latest);
+        } catch (RuntimeException refused) {
+            return new Step(CompletableFuture.completedFuture(null), () -> fail(1, refused));
+        }
+    }
+
+    /** A call that arrives during the read must not use it, because the bucket may have changed before that call. */
+    private Step read(CallOptions options, long latestDeadlineNanos) {
+        List<BucketCall<?>> readers = waiting(latestDeadlineNanos);
+        CompletableFuture<Optional<CacheEntry<byte[]>>> read = cache.getAsync(key, ReadMode.STRICT, options);
+        return new Step(read, () -> {
+            try {
+                Batch batch =
+                        rules.run(readers, read.join().map(CacheEntry::value).orElse(null));
+                expect(batch);
+                return batch.changed == null ? finish(batch) : List.of();
+            } catch (RuntimeException | Error failed) {
+                return fail(1, cause(failed));
+            }
+        });
+    }
+
+    /** The function takes the calls that wait when it runs. It runs again if it has lost the key meanwhile. */
+    private Step write(CallOptions options, long latestDeadlineNanos) {
+        long life = lifeMillis;
+        List<Batch> runs = new CopyOnWriteArrayList<>();
+        CompletableFuture<Optional<CacheEntry<byte[]>>> written = cache.computeAsync(
+                key,
+                (same, stored) -> {
+                    Batch batch = rules.run(waiting(latestDeadlineNanos), stored);
+                    if (batch.changed == null || !suits(life, batch.lifeMillis)) {
+                        throw new NotWritten(batch);
+                    }
+                    runs.add(batch);
+                    return batch.changed;
+                },
+                PutOptions.DEFAULT.timeToLive(Duration.ofMillis(life == Batch.FOR_EVER ? 0 : life)),
+                options);
+        return new Step(written, () -> {
+            try {
+                Batch batch = madeBy(runs, written.join());
+                expect(batch);
+                return finish(batch);
+            } catch (RuntimeException | Error failed) {
+                return failed(cause(failed), runs);
+            }
+        });
+    }
+
+    /** Returns the run of the function whose bucket was written. */
+    private static Batch madeBy(List<Batch> runs, Optional<CacheEntry<byte[]>> written) {
+        byte[] bucket = written.map(CacheEntry::value).orElse(null);
+        return runs.stream()
+                .filter(run -> Arrays.equals(run.changed, bucket))
+                .reduce((earlier, later) -> later)
+                .orElseThrow(() -> new IndeterminateException(
+                        new Refusal.OutcomeUnknown("the bucket was written, and has changed again before the answer")));
+    }
+
+    private List<Runnable> failed(Throwable failure, List<Batch> runs) {
+        if (failure.getCause() instanceof NotWritten unwritten) {
+            needsReserve |= unwritten.batch.changed != null;
+            expect(unwritten.batch);
+            return unwritten.batch.changed == null ? finish(unwritten.batch) : List.of();
+        }
+        // Without an effect, the later calls go on in the next step, for they have time left.
+        int affected = failure instanceof UnavailableException
+                ? 1
+                : runs.stream().mapToInt(run -> run.ends.size()).max().orElse(1);
+        return fail(affected, failure);
+    }
+
+    private static Throwable cause(Throwable failure) {
+        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+    }
+
+    /** Plans the next step, as if its calls did what these have done. */
+    private void expect(Batch batch) {
+        if (batch.changed == null) {
+            lifeMillis = UNKNOWN;
+        } else {
+            lifeMillis = needsReserve ? withReserve(batch.lifeMillis) : batch.lifeMillis;
+        }
+    }
+
+    private static long withReserve(long millis) {
+        return millis == Batch.FOR_EVER ? millis : Math.min(2 * millis + RESERVE_MILLIS, CacheConfig.MAX_TTL_MILLIS);
+    }
+
+    /** Whether an entry with this time to live keeps a bucket long enough, and not much longer. */
+    private static boolean suits(long millis, long neededMillis) {
+        return millis >= neededMillis && millis <= withReserve(withReserve(neededMillis));
+    }
+}

@@ -1,0 +1,122 @@
+package io.sinkron.bucket4j;
+
+import io.sinkron.cache.CoherentCache;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the {@link BucketQueue} of a call, and a thread that takes its steps. A queue exists only while calls wait.
+ *
+ * <p>Of the blocked callers, the first in the queue takes the steps on its own thread, so they need no free thread of an
+ * executor. Asynchronous calls have a queue of their own, whose steps follow each other as continuations. Thread-safe.
+ */
+final class BucketQueues<K> {
+    /** Looks whether a continuation holds up the results behind it. */
+    private static final Executor SOON = CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS, Runnable::run);
+
+    private final CoherentCache<K, byte[]> cache;
+    private final BucketQueue.Rules rules;
+    private final ConcurrentHashMap<Name, BucketQueue<K>> queues = new ConcurrentHashMap<>();
+
+    /** @param key as encoded, because a key such as an array may lack {@code equals} */
+    private record Name(ByteBuffer key, boolean isBlocking) {}
+
+    /** @param isFirst whether the call has begun its queue, so that no thread takes steps yet */
+    private record Place<K>(BucketQueue<K> queue, boolean isFirst) {}
+
+    BucketQueues(CoherentCache<K, byte[]> cache, BucketQueue.Rules rules) {
+        this.cache = cache;
+        this.rules = rules;
+    }
+
+    /** Makes a call, and returns when it has ended. */
+    void call(K key, BucketCall<?> call) {
+        Name name = name(key, true);
+        Place<K> place = enter(name, key, call);
+        if (!place.isFirst()) {
+            call.signal.join();
+            if (call.result.isDone()) {
+                return;
+            }
+        }
+        while (!call.result.isDone()) {
+            place.queue().begin(call).end().get().forEach(Runnable::run);
+        }
+        BucketCall<?> next = next(name);
+        if (next != null) {
+            next.signal.complete(null);
+        }
+    }
+
+    /** Begins a call. */
+    void begin(K key, BucketCall<?> call) {
+        Name name = name(key, false);
+        Place<K> place = enter(name, key, call);
+        if (place.isFirst()) {
+            goOn(name, place.queue(), List.of());
+        }
+    }
+
+    /** Begins the next step, and only then ends the calls of the last one, because their continuations may block. */
+    private void goOn(Name name, BucketQueue<K> queue, List<Runnable> ended) {
+        Queue<Runnable> ends = new ConcurrentLinkedQueue<>(ended);
+        for (BucketCall<?> first = next(name); first != null; first = next(name)) {
+            BucketQueue.Step step = queue.begin(first);
+            if (!step.done().isDone()) {
+                var unused = step.done()
+                        .whenComplete((answer, failure) ->
+                                goOn(name, queue, step.end().get()));
+                break;
+            }
+            ends.addAll(step.end().get());
+        }
+        deliver(ends);
+    }
+
+    /** Ends calls on this thread. Another thread takes over if a continuation blocks this one. */
+    private static void deliver(Queue<Runnable> ends) {
+        if (ends.size() > 1) {
+            SOON.execute(() -> {
+                if (!ends.isEmpty()) {
+                    var unused = CompletableFuture.runAsync(() -> deliver(ends));
+                }
+            });
+        }
+        for (Runnable end = ends.poll(); end != null; end = ends.poll()) {
+            end.run();
+        }
+    }
+
+    private Name name(K key, boolean isBlocking) {
+        try {
+            return new Name(ByteBuffer.wrap(cache.config().keys().encode(key).clone()), isBlocking);
+        } catch (Exception failed) {
+            throw new IllegalStateException("the codec of the keys fails for a key that it has just encoded", failed);
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // a queue is equal only to itself
+    private Place<K> enter(Name name, K key, BucketCall<?> call) {
+        BucketQueue<K> fresh = new BucketQueue<>(cache, key, rules);
+        BucketQueue<K> entered = Objects.requireNonNull(queues.compute(name, (same, known) -> {
+            BucketQueue<K> queue = known == null ? fresh : known;
+            queue.add(call);
+            return queue;
+        }));
+        return new Place<>(entered, entered == fresh);
+    }
+
+    /** Returns the first call of a queue. Without one, the queue ends, and the result is null. */
+    private @Nullable BucketCall<?> next(Name name) {
+        BucketQueue<K> left = queues.computeIfPresent(name, (same, queue) -> queue.first() == null ? null : queue);
+        return left == null ? null : left.first();
+    }
+}
