@@ -64,7 +64,12 @@ public final class SimulatedNodes implements AutoCloseable {
     }
 
     public SimulatedNodes(Memory memory, UnaryOperator<NodeOptions> change) {
-        this(change, memory, 3, 1);
+        this(memory, change, 1);
+    }
+
+    /** Starts three nodes in the world of another seed. */
+    public SimulatedNodes(Memory memory, UnaryOperator<NodeOptions> change, long seed) {
+        this(change, memory, 3, seed);
         awaitReady();
     }
 
@@ -141,7 +146,12 @@ public final class SimulatedNodes implements AutoCloseable {
 
     /** Returns options with room for so many cache lines. */
     public static NodeOptions withCacheLines(NodeOptions options, int lines) {
-        CacheOptions cache = options.cache().withCapacity(lines, options.cache().maxBytes());
+        return withCache(
+                options, options.cache().withCapacity(lines, options.cache().maxBytes()));
+    }
+
+    /** Returns options with other options of the cache. */
+    public static NodeOptions withCache(NodeOptions options, CacheOptions cache) {
         return copy(options, options.externalQueues(), options.lease(), cache);
     }
 
