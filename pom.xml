@@ -96,6 +96,8 @@
     <picocli.version>4.7.7</picocli.version>
     <logback.version>1.6.6</logback.version>
     <micrometer.version>1.17.3</micrometer.version>
+    <!-- Release 8.21.0 is published without its test kit. -->
+    <bucket4j.version>8.19.0</bucket4j.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
 
     <!-- Tests and benchmarks -->

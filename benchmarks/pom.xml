@@ -36,6 +36,16 @@
       <groupId>io.sinkron</groupId>
       <artifactId>sinkron-redis-store</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.sinkron</groupId>
+      <artifactId>sinkron-bucket4j</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>com.bucket4j</groupId>
+      <artifactId>bucket4j_jdk17-lettuce</artifactId>
+      <version>${bucket4j.version}</version>
+    </dependency>
     <!-- For its HTTP connection alone. -->
     <dependency>
       <groupId>io.sinkron</groupId>

@@ -16,8 +16,6 @@
   <description>Keeps Bucket4j's rate limits in a Sinkron cache.</description>
 
   <properties>
-    <!-- Release 8.21.0 is published without its test kit. -->
-    <bucket4j.version>8.19.0</bucket4j.version>
     <test.forks>1</test.forks>
   </properties>
 

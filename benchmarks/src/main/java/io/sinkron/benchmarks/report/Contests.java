@@ -47,6 +47,7 @@ final class Contests {
                 handover(),
                 sharedWrites(),
                 invalidations(),
+                hotBucket(),
                 hits(),
                 springHits(),
                 serverLocks(),
@@ -236,6 +237,18 @@ final class Contests {
                 256);
         String title = "Write a key of which two other nodes have copies";
         return withInLong(new Contest("invalidations", title, 24, List.of(ours, infinispan), List.of()), hazelcast);
+    }
+
+    private static Contest hotBucket() {
+        Entry ours = Entry.of("Sinkron", "in the memory of two members", Buckets.AtClients.class, 48);
+        Entry lettuce = Entry.of("Bucket4j with Lettuce", IN_REDIS, Buckets.InRedis.class, 48)
+                .alone(2);
+        return new Contest(
+                "bucket",
+                "Take a token of one Bucket4j bucket, with threads at three clients",
+                36,
+                List.of(ours, lettuce),
+                List.of(new Goal("one bucket, 48 threads at three clients", ours, lettuce, 48, RATE, 1)));
     }
 
     /** In one JVM, the loop that calls the caches would be compiled for the first of them. */
