@@ -19,15 +19,14 @@ import java.util.function.LongFunction;
  * one, so that snapshots write no more than in proportion to the log. Its image is written in slices, one a turn, while
  * further entries are applied. The unwritten part stays within the same bound as for a transfer to a follower.
  *
- * <p>A failed snapshot is repeated when the log has grown by as much again, or once a minute if the log's limit leaves
- * no room for that. A snapshot from the leader replaces one that is being taken. O(1) per entry. Pure.
+ * <p>A failed snapshot is repeated when the log has grown by as much again, and after a minute at the latest, so that
+ * its finding ends in a quiet cluster too. A snapshot from the leader replaces one that is being taken. O(1) per entry. Pure.
  */
 public final class SnapshotTaker {
     private static final long RETRY_NANOS = Duration.ofMinutes(1).toNanos();
 
     private final long minLogBytes;
     private final long minSpareBytes;
-    private final long unappliedBytes;
     private final int sliceBytes;
     private final long maxUnwrittenBytes;
     private long snapshotBytes;
@@ -70,7 +69,6 @@ public final class SnapshotTaker {
         this.maxUnwrittenBytes = raft.snapshotWindowBytes();
         this.minLogBytes = limits.snapshotAfterBytes();
         this.minSpareBytes = limits.maxLogBytes() - minLogBytes;
-        this.unappliedBytes = raft.maxUncommittedBytes() + limits.maxCommandBytes();
         replaced(snapshotBytes);
     }
 
@@ -95,15 +93,7 @@ public final class SnapshotTaker {
 
     private boolean isDue(long now) {
         // planted: disk-04
-        return logBytes > dueBytes || isRetriedByTime() && now - retryNanos >= 0;
-    }
-
-    /**
-     * Whether the last snapshot has failed, and the log may reach its limit before it has grown enough for the next
-     * one.
-     */
-    private boolean isRetriedByTime() {
-        return hasFailed && dueBytes > maxLogBytes() - unappliedBytes;
+        return logBytes > dueBytes || hasFailed && now - retryNanos >= 0;
     }
 
     /** Sets whether a snapshot begins although none is due. An entry must have been applied since the latest one. */
@@ -146,7 +136,7 @@ public final class SnapshotTaker {
 
     /** Returns when a failed snapshot is tried again at the latest. */
     public long deadline(long far) {
-        return isRetriedByTime() && taking.isEmpty() ? retryNanos : far;
+        return hasFailed && taking.isEmpty() ? retryNanos : far;
     }
 
     /**
