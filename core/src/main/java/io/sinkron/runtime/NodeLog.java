@@ -7,6 +7,7 @@ import io.sinkron.cluster.NodeEvent;
 import io.sinkron.lock.LockOwner;
 import io.sinkron.spi.LogStore;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -39,6 +40,7 @@ final class NodeLog {
     private final Platform platform;
     private final Platform.Pool writer;
     private SortedSet<NodeId> live = new TreeSet<>();
+    private Map<NodeId, String> members = Map.of();
     private Optional<NodeId> leader = Optional.empty();
     private volatile boolean hasServed;
     private volatile boolean isLeaving;
@@ -187,7 +189,11 @@ final class NodeLog {
             info("is ready");
             hasServed = true;
         } else if (event instanceof NodeEvent.MembersChanged changed) {
-            info("knows the members " + changed.group().memberAddresses());
+            // The group also has the election timeouts, so a change of these settings is such an event.
+            if (!members.equals(changed.group().memberAddresses())) {
+                members = changed.group().memberAddresses();
+                info("knows the members " + members);
+            }
         } else if (event instanceof NodeEvent.SettingsDiffer differ) {
             info("was started with other settings than the cluster's, which count: "
                     + String.join(", ", differ.differences()));
