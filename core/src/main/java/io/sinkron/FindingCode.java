@@ -53,6 +53,13 @@ public enum FindingCode {
             CACHES),
     /** The client reaches no member that serves. */
     NO_MEMBER(CRITICAL, "Check the client's addresses, and that the members are ready.", LOCKS, QUEUES, CACHES),
+    /** The member's disk has taken five seconds or more for a write, or so have disks that the majority needs. */
+    DISK_HANGS(
+            CRITICAL,
+            "Check the disk and its volume. The member serves again by itself when the disk does.",
+            LOCKS,
+            QUEUES,
+            CACHES),
     /** The external store of queues or caches fails, or belongs to another cluster. */
     STORE_UNAVAILABLE(CRITICAL, "Check the store and the network to it. Locks are not affected.", QUEUES, CACHES),
     /** Redis does not answer. */
@@ -81,8 +88,24 @@ public enum FindingCode {
             LOCKS,
             QUEUES,
             CACHES),
+    /** Calls of this node have failed or timed out for seconds, and no other finding explains it. */
+    CALLS_FAILING(
+            ERROR,
+            "Look at the findings of the other nodes, then for slow links, lost packets, overload and short timeouts.",
+            LOCKS,
+            QUEUES,
+            CACHES),
+    /** A member runs, but its messages don't reach another one. Calls for the queues and keys of either may fail. */
+    MEMBER_UNREACHABLE(
+            ERROR, "Check the firewalls, routes and addresses between these members.", LOCKS, QUEUES, CACHES),
     /** A member is not live. */
-    MEMBER_DOWN(WARNING, "Start the member, or remove it from the cluster.", LOCKS, QUEUES, CACHES),
+    MEMBER_DOWN(
+            WARNING,
+            "If the member runs, check its findings and the network to it. Otherwise start it, or remove it from the"
+                    + " cluster.",
+            LOCKS,
+            QUEUES,
+            CACHES),
     /** The cluster has several voters, and stops if one more fails. */
     NO_FAILURE_TOLERATED(
             WARNING,
@@ -122,6 +145,14 @@ public enum FindingCode {
             ERROR,
             "Check the clocks of the nodes that run the job. If one was ahead, run `sinkron lock forget-tick`.",
             LOCKS),
+    /** Several ticks of a scheduled job have not run, because one holder keeps the job's lock. */
+    JOB_STUCK(
+            WARNING,
+            "If the holder hangs, restart its process or release the lock by force. If it is only slow, schedule the"
+                    + " job less often.",
+            LOCKS),
+    /** A call was refused, because the lock table has reached one of its limits. */
+    LOCK_LIMIT(ERROR, "Look for sessions and locks that are never closed, or raise the limit in the settings.", LOCKS),
     /** The replicated state has 80 % of its budget or more. */
     STATE_FILLING(
             WARNING,
@@ -136,6 +167,8 @@ public enum FindingCode {
             CACHES),
     /** The member's disk has room for a smaller replicated state than its heap, which lowers the cluster's budget. */
     DISK_FILLING(WARNING, "Free space on the disk, or enlarge it.", QUEUES, CACHES),
+    /** A member's disk is slow. Or it hangs, and the other members go on without it. */
+    DISK_SLOW(WARNING, "Check that disk, its volume, and other programs that use it.", LOCKS, QUEUES, CACHES),
     /** The member's disk is full, so the cluster refuses calls that add data. */
     DISK_FULL(ERROR, "Free space on the disk, or enlarge it.", LOCKS, QUEUES, CACHES),
     /** A member cannot write a snapshot. Its log grows, or it stays behind the leader. */

@@ -1,5 +1,7 @@
 package io.sinkron;
 
+import java.util.List;
+
 /** It is unknown whether the call had its effect: its answer didn't come in time. Find out by reading, or repeat the call with the same idempotency key. */
 public final class IndeterminateException extends SinkronException {
     private static final long serialVersionUID = 1L;
@@ -11,5 +13,16 @@ public final class IndeterminateException extends SinkronException {
      */
     public IndeterminateException(Refusal refusal) {
         super(refusal);
+    }
+
+    /**
+     * Creates the exception of a refusal at a node that is in trouble. The message has the refusal's text, and then the
+     * codes and messages of the findings.
+     *
+     * @param refusal the reason and its details
+     * @param causes the node's findings that may have caused the refusal
+     */
+    public IndeterminateException(Refusal refusal, List<Finding> causes) {
+        super(refusal, causes);
     }
 }

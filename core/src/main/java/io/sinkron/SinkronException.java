@@ -1,6 +1,8 @@
 package io.sinkron;
 
+import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,11 +33,24 @@ public class SinkronException extends RuntimeException {
      * @param refusal the reason and its details
      */
     public SinkronException(Refusal refusal) {
-        super(Objects.requireNonNull(refusal, "refusal").detail());
+        this(refusal, List.of());
+    }
+
+    /** Creates the exception of a refusal, with the findings that may be its cause at the end of the message. */
+    SinkronException(Refusal refusal, List<Finding> causes) {
+        super(Objects.requireNonNull(refusal, "refusal").detail() + describe(causes));
         this.refusal = refusal;
         this.code = refusal.code();
         this.effect = refusal.effect();
         this.isRetryable = refusal.isRetryable();
+    }
+
+    private static String describe(List<Finding> causes) {
+        return causes.isEmpty()
+                ? ""
+                : causes.stream()
+                        .map(cause -> "[" + cause.code() + "] " + cause.message())
+                        .collect(Collectors.joining(". ", ". This node finds: ", ""));
     }
 
     /** The refusal of an exception that came from another process. */

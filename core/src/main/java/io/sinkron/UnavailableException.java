@@ -1,5 +1,7 @@
 package io.sinkron;
 
+import java.util.List;
+
 /**
  * The cluster, or the part of it that the call needs, can't be reached at present. Nothing was done. Try again after a pause, unless {@link #isRetryable} is false: then this node is closed.
  */
@@ -13,5 +15,16 @@ public sealed class UnavailableException extends SinkronException permits StateF
      */
     public UnavailableException(Refusal refusal) {
         super(refusal);
+    }
+
+    /**
+     * Creates the exception of a refusal at a node that is in trouble. The message has the refusal's text, and then the
+     * codes and messages of the findings.
+     *
+     * @param refusal the reason and its details
+     * @param causes the node's findings that may have caused the refusal
+     */
+    public UnavailableException(Refusal refusal, List<Finding> causes) {
+        super(refusal, causes);
     }
 }

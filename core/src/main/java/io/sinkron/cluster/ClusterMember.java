@@ -12,7 +12,8 @@ import java.util.Objects;
  * @param metadata the metadata that its application set with {@link io.sinkron.Sinkron.Builder#metadata}, when it was
  *     last seen live from here
  * @param part its role in the group
- * @param live whether it is in the active view
+ * @param live whether it is in the active view. The view of a node without a lease may be old, so there a member is
+ *     live only if that node also hears from it
  * @param leader whether it leads
  * @param release the release of Sinkron that it ran when it was last seen live from here; empty if it never was
  */

@@ -2,6 +2,7 @@ package io.sinkron.node;
 
 import io.sinkron.Answer;
 import io.sinkron.NodeId;
+import io.sinkron.ServiceKind;
 import io.sinkron.cluster.MembershipChange;
 import io.sinkron.common.Command.CommandBody;
 import io.sinkron.machine.cache.CacheRequest;
@@ -23,6 +24,14 @@ public sealed interface Call extends Input {
 
     /** The deadline of the call, on the node's monotonic clock. */
     long deadlineNanos();
+
+    /** Returns the service that the call belongs to. The few calls of the cluster itself count with the locks. */
+    default ServiceKind service() {
+        if (this instanceof Queue || this instanceof ListQueues) {
+            return ServiceKind.QUEUES;
+        }
+        return this instanceof Cache ? ServiceKind.CACHES : ServiceKind.LOCKS;
+    }
 
     /**
      * A replicated command. It completes when this node applies it; a waiting acquire completes when it is granted or

@@ -1,10 +1,13 @@
 package io.sinkron.runtime;
 
+import io.sinkron.Answer;
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
+import io.sinkron.Refusal;
 import io.sinkron.ServiceKind;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus;
+import io.sinkron.node.Call;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.spi.Adapter;
 import java.time.Duration;
@@ -44,6 +47,7 @@ public final class Findings {
     private final LongSupplier clock;
     private final Map<FindingId, Reported> reported = new LinkedHashMap<>();
     private final WallClockWatch wallClock = new WallClockWatch();
+    private final FailingCalls failingCalls = new FailingCalls();
     private long refusedInputs;
 
     /** What makes two findings the same one. */
@@ -113,6 +117,20 @@ public final class Findings {
         }
     }
 
+    /** Takes the end of a call of this process. A full state and a full lock table have findings of their own. */
+    public void callEnded(Call call, long madeNanos, Answer answer) {
+        if (answer instanceof Refusal.Unavailable
+                || answer instanceof Refusal.OutcomeUnknown
+                || answer instanceof Refusal.Overloaded) {
+            failingCalls.failed(call.service(), (Refusal) answer, madeNanos, clock.getAsLong());
+        }
+    }
+
+    /** Whether a finding names a cause for which the calls of its services are unavailable or time out. */
+    public static boolean explainsFailures(Finding finding) {
+        return finding.severity() == Finding.Severity.CRITICAL || FindingCode.MEMBER_UNREACHABLE.matches(finding);
+    }
+
     /** Takes an event of the node. Those that tell of trouble become findings. */
     public void published(NodeEvent event) {
         if (event instanceof NodeEvent.IdsForgotten forgotten) {
@@ -153,7 +171,8 @@ public final class Findings {
     }
 
     /**
-     * Returns the list of a node that runs: that of {@link #list}, with the findings about its stop and its wall clock.
+     * Returns the list of a node that runs: that of {@link #list}, with the findings about its stop, its wall clock and
+     * its failing calls.
      *
      * @param wallMillis the node's wall clock
      */
@@ -168,7 +187,10 @@ public final class Findings {
             wallClock.observe(wallMillis, status.clusterTimeMillis() + (now - status.clockNanos()) / 1_000_000);
         }
         wallClock.finding().ifPresent(all::add);
-        return list(all);
+        List<Finding> listed = list(all);
+        List<Finding> ofCalls = failingCalls.findings(listed, now);
+        all.addAll(ofCalls);
+        return ofCalls.isEmpty() ? listed : list(all);
     }
 
     /**
@@ -191,14 +213,14 @@ public final class Findings {
     }
 
     /**
-     * Returns what a member tells its clients, the worst first: the findings of its external stores, and those about
-     * the replicated queues.
+     * Returns what a member tells its clients, the worst first: the given findings, and the reported ones about the
+     * replicated queues and the lock table.
      */
-    List<Finding> forClients(List<Finding> ofStores) {
-        Set<String> codes =
-                new HashSet<>(Set.of(FindingCode.MESSAGES_DROPPED.code(), FindingCode.IDS_FORGOTTEN.code()));
-        ofStores.forEach(finding -> codes.add(finding.code()));
-        return list(ofStores).stream()
+    List<Finding> forClients(List<Finding> present) {
+        Set<String> codes = new HashSet<>(Set.of(
+                FindingCode.MESSAGES_DROPPED.code(), FindingCode.IDS_FORGOTTEN.code(), FindingCode.LOCK_LIMIT.code()));
+        present.forEach(finding -> codes.add(finding.code()));
+        return list(present).stream()
                 .filter(finding -> codes.contains(finding.code()))
                 .limit(MAX_FOR_CLIENTS)
                 .toList();

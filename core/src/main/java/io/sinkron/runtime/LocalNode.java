@@ -1,7 +1,6 @@
 package io.sinkron.runtime;
 
 import io.sinkron.CertificateExpiry;
-import io.sinkron.Finding;
 import io.sinkron.Metrics;
 import io.sinkron.cluster.ClusterService.PastEvent;
 import io.sinkron.cluster.ConnectedClient;
@@ -23,9 +22,6 @@ public interface LocalNode extends Port {
 
     /** The node's cache lines. */
     LineTable lines();
-
-    /** Returns what is wrong at present, the worst first. */
-    List<Finding> findings();
 
     /** Returns the clients that it serves. */
     default List<ConnectedClient> clients() {

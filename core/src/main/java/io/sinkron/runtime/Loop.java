@@ -158,12 +158,13 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
         }
     }
 
-    /** Returns the count of its service's calls in the mailbox. The few of the cluster itself count with the locks. */
+    /** Returns the count of its service's calls in the mailbox. */
     private AtomicInteger shareOf(Call call) {
-        if (call instanceof Call.Queue || call instanceof Call.ListQueues) {
-            return queueCalls;
-        }
-        return call instanceof Call.Cache ? cacheCalls : lockCalls;
+        return switch (call.service()) {
+            case LOCKS -> lockCalls;
+            case QUEUES -> queueCalls;
+            case CACHES -> cacheCalls;
+        };
     }
 
     @Override
@@ -393,6 +394,9 @@ public abstract class Loop<M extends Machine> implements LocalNode, ClientDriver
         if (call != null) {
             Answer answer = delivered(done.answer());
             meters.ended(answer, done.grant().isPresent(), call.released, call.madeNanos, SystemClock.nanos());
+            if (call.input instanceof Call made) {
+                findings.callEnded(made, call.madeNanos, answer);
+            }
             call.end(done.grant().isPresent() ? new Grant(done.grant().get(), answer) : answer);
         }
     }

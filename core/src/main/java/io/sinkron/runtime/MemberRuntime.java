@@ -86,18 +86,25 @@ public final class MemberRuntime {
             clockGap.observe(wallMillis, status.clusterTimeMillis());
             step(node, new Input.ClockGap(wallMillis - status.clusterTimeMillis()));
         }
-        step(node, new Input.StoreTroubles(findings.forClients(stores.findings(status.settings()))));
+        step(node, new Input.StoreTroubles(findings.forClients(ofNodeAndStores(node))));
     }
 
     private void step(Node node, Input input) {
         node.step(input, monotonicClock.getAsLong());
     }
 
-    /** Returns the findings that follow from the node's status and from its stores. Thread-safe. */
-    public List<Finding> presentFindings(NodeStatus status) {
-        List<Finding> present = new ArrayList<>(StatusFindings.ofMember(status, monotonicClock.getAsLong()));
-        present.addAll(stores.findings(status.settings()));
+    /** Returns the findings that can be read from the node and from its stores. Thread-safe. */
+    public List<Finding> presentFindings(Node node) {
+        List<Finding> present = new ArrayList<>(StatusFindings.ofMember(node.status(), monotonicClock.getAsLong()));
+        present.addAll(ofNodeAndStores(node));
         return present;
+    }
+
+    /** Returns those that a client can't read from its member's status. */
+    private List<Finding> ofNodeAndStores(Node node) {
+        List<Finding> found = new ArrayList<>(node.findings());
+        found.addAll(stores.findings(node.status().settings()));
+        return found;
     }
 
     /** Returns the gap that a backup must remember; see {@link ClockGap#aheadMillis}. */

@@ -9,6 +9,7 @@ import io.sinkron.cluster.NodeStatus;
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.node.Call;
 import io.sinkron.node.NodeEffect;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
@@ -48,6 +49,9 @@ public interface Port {
 
     /** Returns the node's last known status. */
     NodeStatus status();
+
+    /** Returns what is wrong at present, the worst first. */
+    List<Finding> findings();
 
     /** Lists a finding about a past event. It ends by itself, some minutes after the last such event. */
     void happened(Finding finding);

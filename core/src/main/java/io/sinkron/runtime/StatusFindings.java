@@ -63,11 +63,15 @@ public final class StatusFindings {
         Set<NodeId> silent = new TreeSet<>(status.group().votingNodes());
         silent.removeAll(status.heard());
         silent.remove(status.self());
+        Set<NodeId> lost = new TreeSet<>(status.group().votingNodes());
+        lost.retainAll(status.silent());
+        lost.removeAll(silent);
         boolean isNew = status.term() == 0 && status.memberState() == MemberState.MEMBER;
         return FindingCode.NO_LEADER.finding((isNew
                         ? "no leader is known: a new cluster waits until all of "
                                 + status.group().votingNodes() + " have been up at the same time, once"
                         : "no leader is known")
+                + (lost.isEmpty() ? "" : "; these voters don't answer: " + lost)
                 + (silent.isEmpty() ? "" : "; not heard from yet: " + silent));
     }
 
@@ -109,9 +113,13 @@ public final class StatusFindings {
             }
         }
         List<NodeId> voters = status.group().votingNodes();
-        if (voters.size() > 1 && status.leader().isPresent() && status.tolerableFailures() == 0) {
+        // A client counts as ready while it moves to another member, and knows no number meanwhile.
+        boolean isMoving =
+                status.memberState() == MemberState.CLIENT && status.heard().isEmpty();
+        if (voters.size() > 1 && status.leader().isPresent() && !isMoving && status.tolerableFailures() == 0) {
             List<NodeId> live = voters.stream()
-                    .filter(voter -> status.view().member(voter).isPresent())
+                    .filter(voter -> status.view().member(voter).isPresent()
+                            && !status.hanging().contains(voter))
                     .toList();
             findings.add(FindingCode.NO_FAILURE_TOLERATED.finding(
                     "no more member may fail: the voters are " + voters + ", and " + live + " are live"));

@@ -84,6 +84,7 @@ public final class Clusters implements ClusterService {
         NodeStatus status = node.status();
         Configuration group = status.group();
         Map<NodeId, String> addresses = group.memberAddresses();
+        boolean isViewFresh = status.isLeaseValid(calls.platform().nanos());
         lastSeen.keySet().retainAll(addresses.keySet());
         List<ClusterMember> members = new ArrayList<>(addresses.size());
         addresses.forEach((id, address) -> {
@@ -95,11 +96,19 @@ public final class Clusters implements ClusterService {
                     address,
                     seen.map(Clusters::metadata).orElse(Map.of()),
                     part(id, group),
-                    live.isPresent(),
+                    live.isPresent() && (isViewFresh || isHeard(id, status)),
                     status.leader().filter(id::equals).isPresent(),
                     seen.map(Member::release).orElse("")));
         });
         return List.copyOf(members);
+    }
+
+    /** Whether a node without a lease has a sign of its own that a member takes part. */
+    private static boolean isHeard(NodeId member, NodeStatus status) {
+        if (status.memberState() == MemberState.CLIENT) {
+            return status.heard().contains(member);
+        }
+        return !status.silent().contains(member) && !status.hanging().contains(member);
     }
 
     /** Returns the application's own metadata. */

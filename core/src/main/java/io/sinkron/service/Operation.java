@@ -1,27 +1,39 @@
 package io.sinkron.service;
 
 import io.sinkron.Answer;
+import io.sinkron.Finding;
+import io.sinkron.IndeterminateException;
 import io.sinkron.Refusal;
+import io.sinkron.ServiceKind;
+import io.sinkron.SinkronException;
+import io.sinkron.StateFullException;
+import io.sinkron.UnavailableException;
+import io.sinkron.node.Call;
 import io.sinkron.runtime.Callbacks;
 import io.sinkron.runtime.Failures;
+import io.sinkron.runtime.Findings;
 import io.sinkron.runtime.Port;
 import io.sinkron.runtime.RevocableFuture;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of the application or of the library, from its first request to its result. It keeps three promises for all
+ * One call of the application or of the library, from its first request to its result. It keeps four promises for all
  * services:
  *
  * <ul>
  * <li><b>One deadline.</b> Every step ends by it, and no step begins after it.
  * <li><b>Cancelling reaches the node.</b> It ends the present step, and no further step begins.
  * <li><b>No result is left behind.</b> A lock, a session or messages that reach no code are given back.
+ * <li><b>A failure names its cause.</b> If the cluster is unavailable or doesn't answer in time, the exception has the
+ *     node's findings that explain it.
  * </ul>
  *
  * <p>Steps follow each other, on the library's threads. They must neither block nor run code of the application, which
@@ -44,6 +56,9 @@ public final class Operation<T extends @Nullable Object> {
 
     /** The id of the present or last step's call; 0 before the first. */
     private volatile long step;
+
+    /** The service of that call. Before the first it is that of the locks, whose troubles are those of all services. */
+    private volatile ServiceKind service = ServiceKind.LOCKS;
 
     /** @param giveBack takes a result that no code gets; null if such a result needs nothing */
     Operation(
@@ -99,8 +114,9 @@ public final class Operation<T extends @Nullable Object> {
         }
         long id = port.nextCall();
         step = id;
-        port.call(
-                request.toCall(id, deadlineNanos - Math.max(0, left - longestNanos)), answer -> answered(answer, then));
+        Call call = request.toCall(id, deadlineNanos - Math.max(0, left - longestNanos));
+        service = call.service();
+        port.call(call, answer -> answered(answer, then));
         // A cancellation on another thread may have reached the node before the call.
         if (end.isCancelled()) {
             port.cancel(id);
@@ -183,7 +199,33 @@ public final class Operation<T extends @Nullable Object> {
 
     /** Ends with a failure, unless the operation has ended before. */
     public void fail(Throwable failure) {
-        end.completeExceptionally(Failures.cause(failure));
+        if (!end.isDone()) {
+            end.completeExceptionally(explained(Failures.cause(failure)));
+        }
+    }
+
+    /** Returns the same failure with the node's findings in its message, if it is one that they can explain. */
+    private Throwable explained(Throwable failure) {
+        boolean isUnavailable = failure instanceof UnavailableException && !(failure instanceof StateFullException);
+        if (!(isUnavailable || failure instanceof IndeterminateException)) {
+            return failure;
+        }
+        SinkronException bare = (SinkronException) failure;
+        List<Finding> causes = port.findings().stream()
+                .filter(finding ->
+                        Findings.explainsFailures(finding) && finding.services().contains(service))
+                .toList();
+        if (causes.isEmpty() || bare.refusal() instanceof Refusal.Closed) {
+            return failure;
+        }
+        SinkronException explained = isUnavailable
+                ? new UnavailableException(bare.refusal(), causes)
+                : new IndeterminateException(bare.refusal(), causes);
+        if (bare.getCause() != null) {
+            explained.initCause(bare.getCause());
+        }
+        Stream.of(bare.getSuppressed()).forEach(explained::addSuppressed);
+        return explained;
     }
 
     /** Ends the operation and its present step. Does nothing if the operation has ended. */

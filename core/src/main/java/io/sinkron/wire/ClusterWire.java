@@ -58,6 +58,7 @@ public final class ClusterWire {
     private static final int STOP_GRANTED = 41;
     private static final int SERVES_CLIENTS = 42;
     private static final int LEADER_AT = 43;
+    private static final int PULSE = 47;
     private static final int PREPARE_VIEW = 1;
     private static final int ACTIVATE_VIEW = 2;
     private static final int CHANGE_SETTING = 3;
@@ -120,6 +121,10 @@ public final class ClusterWire {
             out.u8(SERVES_CLIENTS).varint(m.clients());
         } else if (message instanceof ClusterMessage.LeaderAt m) {
             out.u8(LEADER_AT).node(m.leader()).text(m.address());
+        } else if (message instanceof ClusterMessage.Pulse m) {
+            out.u8(PULSE).varint(m.number()).count(m.heard().size());
+            m.heard().forEach(out::node);
+            out.varint(m.slowDiskMillis());
         } else {
             throw new IllegalArgumentException(
                     "no encoding for " + message.getClass().getName());
@@ -157,6 +162,8 @@ public final class ClusterWire {
             case STOP_GRANTED -> new StopGranted(natural(in, "epoch"));
             case SERVES_CLIENTS -> new ClusterMessage.ServesClients(in.varint32("clients"));
             case LEADER_AT -> new ClusterMessage.LeaderAt(in.node(), in.text());
+            case PULSE ->
+                new ClusterMessage.Pulse(natural(in, "number"), readNodes(in), natural(in, "time of a write"));
             default -> throw in.malformed("no cluster message has the type " + type);
         };
     }

@@ -158,6 +158,11 @@ class OperationTest {
         }
 
         @Override
+        public List<Finding> findings() {
+            return List.of();
+        }
+
+        @Override
         public void happened(Finding finding) {
             throw new UnsupportedOperationException();
         }

@@ -200,6 +200,20 @@ public sealed interface ClusterMessage extends Message {
     /** Tells another member how many clients the sender serves. Feature level 2. */
     record ServesClients(int clients) implements ClusterMessage {}
 
+    /**
+     * Tells another member, every second, that the sender reaches it and how the sender is. Feature level 4.
+     *
+     * @param number grows with every pulse of this start of the sender
+     * @param heard the nodes whose messages have reached the sender in the last seconds
+     * @param slowDiskMillis how long the sender's disk takes for a write, if it is slow; otherwise 0
+     */
+    record Pulse(long number, SortedSet<NodeId> heard, long slowDiskMillis) implements ClusterMessage {
+        /** Takes an immutable copy. */
+        public Pulse {
+            heard = Collections.unmodifiableSortedSet(new TreeSet<>(heard));
+        }
+    }
+
     /** The leader's decision on a request. */
     enum Verdict {
         /** The wanted state is reached already. */

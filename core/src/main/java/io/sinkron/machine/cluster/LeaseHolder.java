@@ -24,6 +24,7 @@ public final class LeaseHolder {
     private long firstAskedNanos;
     private long lastAskedNanos;
     private boolean isReturned;
+    private boolean isWithheld;
     private boolean waitsForMemory;
     private long epochHeard = -1;
     private MemberStatus status = MemberStatus.MEMBER;
@@ -47,6 +48,9 @@ public final class LeaseHolder {
             return Optional.empty();
         }
         askAtNanos = now + options.renewNanos();
+        if (isWithheld) {
+            return Optional.empty();
+        }
         if (!asked) {
             asked = true;
             firstAskedNanos = now;
@@ -178,6 +182,17 @@ public final class LeaseHolder {
         }
         askAtNanos = now + options.renewNanos();
         return Optional.of(new LeaseReturned(self));
+    }
+
+    /**
+     * Sets whether this node does without a lease, because it can't work. It then gives up the lease and asks for no
+     * other, so the leader excludes it as it does a silent node.
+     */
+    public void withhold(boolean withholds) {
+        isWithheld = withholds;
+        if (withholds) {
+            dropped();
+        }
     }
 
     /** Gives up the lease at once, and any lease still to come for a request already sent. */

@@ -81,6 +81,11 @@ final class WriteStream {
         hardStateSequence = openSequence();
     }
 
+    /** Writes the term and the vote again. They haven't changed, so no message waits for this write. */
+    void rewriteHardState() {
+        hardStateChanged = true;
+    }
+
     /** Returns the number of the write that makes the current term and vote durable, 0 if they were recovered. */
     long hardStateSequence() {
         return hardStateSequence;

@@ -1,12 +1,14 @@
 package io.sinkron.node.core;
 
 import io.sinkron.Answer;
+import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.View;
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.common.InvariantViolation;
 import io.sinkron.lock.LockOwner;
+import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.queue.DroppedMessages;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.node.NodeEffect;
@@ -75,6 +77,9 @@ final class LocalEffects implements StateSink {
 
     @Override
     public void answered(CommandId id, Answer answer) {
+        if (answer instanceof LockAnswer.TooMany refusal) {
+            refusedAtLimit(refusal);
+        }
         if (!isMine(id)) {
             lean.affects(id);
             clients.commands().answered(id, answer);
@@ -91,6 +96,17 @@ final class LocalEffects implements StateSink {
             store.asker().answered(answer, now);
         } else if (!(purpose instanceof Purpose.Housekeeping)) {
             throw new InvariantViolation("no rule for " + purpose);
+        }
+    }
+
+    /** Every member lists the refusal, so that an operator sees it wherever the caller runs. */
+    private void refusedAtLimit(LockAnswer.TooMany refusal) {
+        // A node that replays its log after a start has nothing new to tell.
+        if (services.isServing() || duties.isOnDuty()) {
+            outputs.happened(FindingCode.LOCK_LIMIT.finding(
+                    refusal.limit(),
+                    "a call was refused, because the lock table has reached its limit " + refusal.limit() + " of "
+                            + refusal.maximum()));
         }
     }
 

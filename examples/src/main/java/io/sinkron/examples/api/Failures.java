@@ -40,7 +40,7 @@ final class Failures {
             return versionMismatch(mismatch.getMessage(), mismatch.version());
         }
         if (failure instanceof SinkronException refused) {
-            return problem(refused.refusal());
+            return problem(refused.refusal(), refused.getMessage());
         }
         if (failure instanceof BadRequestException bad) {
             return Problem.badRequest(bad.field(), bad.getMessage()).outcome(Outcome.NOT_APPLIED);
@@ -52,32 +52,33 @@ final class Failures {
         return Problem.internal();
     }
 
-    private static Problem problem(Refusal refusal) {
+    /** @param detail the exception's message, which may name the node's findings */
+    private static Problem problem(Refusal refusal, String detail) {
         if (refusal.code().equals("cache-closed")) {
             // The server's cache is closed only by its node, when that stops.
-            return problem(new Refusal.Closed());
+            Refusal closed = new Refusal.Closed();
+            return problem(closed, closed.detail());
         }
         Problem problem = switch (refusal.code()) {
-            case "no-such-key" -> Problem.of(404, refusal.code(), "There is no such key", refusal.detail());
-            case "no-such-member" -> Problem.of(404, refusal.code(), "There is no such member", refusal.detail());
+            case "no-such-key" -> Problem.of(404, refusal.code(), "There is no such key", detail);
+            case "no-such-member" -> Problem.of(404, refusal.code(), "There is no such member", detail);
             case "change-in-progress" ->
-                Problem.of(409, refusal.code(), "Another change of the members is not finished", refusal.detail());
-            case "no-such-queue" -> Problem.of(404, refusal.code(), "There is no such queue", refusal.detail());
-            case "not-holder" -> Problem.of(409, refusal.code(), "The lock is not held so", refusal.detail());
-            case "session-expired" -> Problem.of(410, refusal.code(), "The session is over", refusal.detail());
+                Problem.of(409, refusal.code(), "Another change of the members is not finished", detail);
+            case "no-such-queue" -> Problem.of(404, refusal.code(), "There is no such queue", detail);
+            case "not-holder" -> Problem.of(409, refusal.code(), "The lock is not held so", detail);
+            case "session-expired" -> Problem.of(410, refusal.code(), "The session is over", detail);
             case "idempotency-mismatch" ->
-                Problem.of(422, refusal.code(), "The idempotency key was used for another request", refusal.detail());
+                Problem.of(422, refusal.code(), "The idempotency key was used for another request", detail);
             case "queue-full" ->
-                Problem.of(429, refusal.code(), "The queue is full", refusal.detail())
-                        .header("Retry-After", "1");
-            case "unavailable", "cancelled" -> unavailable(refusal);
+                Problem.of(429, refusal.code(), "The queue is full", detail).header("Retry-After", "1");
+            case "unavailable", "cancelled" -> unavailable(refusal, detail);
             case "outcome-unknown" ->
                 Problem.of(
                         504,
                         refusal.code(),
                         "It is not known whether this happened; retry with the same idempotency key",
-                        refusal.detail());
-            default -> Problem.of(500, refusal.code(), "The request was refused", refusal.detail());
+                        detail);
+            default -> Problem.of(500, refusal.code(), "The request was refused", detail);
         };
         Problem judged = problem.outcome(outcome(refusal.effect()));
         // Another node may take what this one, which stops, doesn't.
@@ -112,12 +113,12 @@ final class Failures {
                 .outcome(Outcome.NOT_APPLIED);
     }
 
-    private static Problem unavailable(Refusal refusal) {
+    private static Problem unavailable(Refusal refusal, String detail) {
         if (refusal instanceof Refusal.Unavailable unavailable) {
             long seconds = TimeUnit.MILLISECONDS.toSeconds(unavailable.retryAfterMillis() + 999);
-            return Problem.unavailable(unavailable.reason(), refusal.detail(), Math.max(1, seconds));
+            return Problem.unavailable(unavailable.reason(), detail, Math.max(1, seconds));
         }
-        return Problem.unavailable(reason(refusal), refusal.detail(), 1);
+        return Problem.unavailable(reason(refusal), detail, 1);
     }
 
     private static String reason(Refusal refusal) {

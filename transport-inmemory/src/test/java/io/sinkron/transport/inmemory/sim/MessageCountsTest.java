@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** How many messages three members send for each common call. A number that grows makes that call slower. */
 class MessageCountsTest {
     private static final Duration WAIT = Duration.ofSeconds(5);
-    private static final int REPEATS = 21;
+    private static final int REPEATS = 101;
 
     private int sent;
     private final SimulatedNodes three = new SimulatedNodes(new WorldObserver() {

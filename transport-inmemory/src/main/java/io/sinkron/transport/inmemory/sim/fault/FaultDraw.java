@@ -127,6 +127,7 @@ public final class FaultDraw {
             case OUTAGE, SWIZZLE, STORE_MOVED, CLOCK, ADDRESS -> source.nextLong(3_000);
             case OPTIONS, FOREIGN_DISK -> 500 + source.nextLong(8_000);
             case STORE_AWAY, DISK_STALL, DISK_FULL -> source.nextLong(5_000);
+            case DISK_HANG -> 5_000 + source.nextLong(15_000);
             case SLOW_LINK, SLOW_NODE -> 500 + source.nextLong(6_000);
             case DAMAGE, WIPE -> 500 + source.nextLong(5_000);
         };

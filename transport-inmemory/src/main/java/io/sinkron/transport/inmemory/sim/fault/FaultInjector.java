@@ -172,8 +172,8 @@ public final class FaultInjector {
                 mark("one kind of message late");
                 host(fault).delayAKind(nanos, source);
             }
-            case DISK_STALL -> {
-                mark("disk stalled");
+            case DISK_STALL, DISK_HANG -> {
+                mark(fault.kind() == FaultKind.DISK_HANG ? "disk hangs" : "disk stalled");
                 node(fault).disk().stall(nanos);
             }
             case DISK_FULL -> {

@@ -62,7 +62,9 @@ public enum FaultKind {
     /** One kind of message or answer is seconds late at one process, while all other kinds arrive. */
     LATE(true),
     /** One process pauses right after it has sent one kind of message, or given one kind of answer. */
-    STEP_PAUSE(true);
+    STEP_PAUSE(true),
+    /** A disk does nothing for so long that its member gives up its lease. */
+    DISK_HANG(true);
 
     private final boolean takesANode;
 

@@ -7,6 +7,7 @@ import io.sinkron.Refusal;
 import io.sinkron.Sinkron;
 import io.sinkron.cluster.ConnectedClient;
 import io.sinkron.cluster.NodeEvent;
+import io.sinkron.cluster.NodeStatus;
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.common.WakefulClock;
 import io.sinkron.common.XxHash64;
@@ -238,8 +239,13 @@ public abstract class SimulatedHost {
     /** Returns what is wrong at present, the worst first, as the runtime lists it. */
     public List<Finding> findings() {
         return isUp
-                ? findings.ofNode(lastMachine().status(), isStopping, wallMillis(), presentFindings())
+                ? findings.ofNode(status(), isStopping, wallMillis(), presentFindings())
                 : List.of(StatusFindings.STOPPED);
+    }
+
+    /** Returns the status of its last turn. It must have been started. */
+    public NodeStatus status() {
+        return lastMachine().status();
     }
 
     /** Returns the keeper of the present start's findings. */
@@ -638,6 +644,13 @@ public abstract class SimulatedHost {
             record(Event.CALL);
             world.recorder().hash().add(id);
             world.recorder().trace(id().value(), () -> "call " + call);
+            long takenNanos = world.scheduler().nowNanos();
+            Findings ofStart = findings;
+            calls.add(id, (answer, grant) -> {
+                ofStart.callEnded(call, now, answer);
+                world.observers().forEach(observer -> observer.ended(this, call, takenNanos, answer));
+                then.accept(answer, grant);
+            });
             // planted: time-01.3
             machine.step(call, now);
         });

@@ -57,6 +57,7 @@ final class SimulatedStorage {
     private final String directory;
     private final Listener listener;
     private final Deque<RaftEffects.Write> waiting = new ArrayDeque<>();
+    private final List<Runnable> stalledSteps = new ArrayList<>();
     private DiskQuality quality = DiskQuality.PERFECT;
     private SimulatedDisk disk;
     private Optional<SimulatedDisk> beforeDamage = Optional.empty();
@@ -93,6 +94,14 @@ final class SimulatedStorage {
     /** Does nothing for a while, then all that it was asked for. */
     void stall(long nanos) {
         stalledUntilNanos = Math.max(stalledUntilNanos, scheduler.nowNanos() + nanos);
+        scheduler.after(nanos, this::resumeSteps);
+    }
+
+    /** Takes up the steps that have waited. They wait again if the disk still stalls. */
+    private void resumeSteps() {
+        List<Runnable> steps = List.copyOf(stalledSteps);
+        stalledSteps.clear();
+        steps.forEach(Runnable::run);
     }
 
     /** Fills the disk for a while, except for the given bytes. */
@@ -114,6 +123,7 @@ final class SimulatedStorage {
     /** The disk begins to work again, and has room. A fault that was drawn for the write under way doesn't strike. */
     void goOn() {
         stalledUntilNanos = 0;
+        resumeSteps();
         disk.cancelFaults();
         powerMayFail = false;
         limitSpace(Long.MAX_VALUE);
@@ -413,23 +423,27 @@ final class SimulatedStorage {
     }
 
     private long writeDelay() {
-        return stalled() + random.exponentialNanos(quality.meanWriteNanos());
-    }
-
-    private long stalled() {
-        return Math.max(0, stalledUntilNanos - scheduler.nowNanos());
+        return random.exponentialNanos(quality.meanWriteNanos());
     }
 
     private long forceDelay() {
-        long delay = stalled() + random.exponentialNanos(quality.meanForceNanos());
+        long delay = random.exponentialNanos(quality.meanForceNanos());
         return random.chance(quality.slowProbability()) ? delay + random.nextLong(quality.slowMaxNanos() + 1) : delay;
     }
 
-    /** Runs unless the process is another one by then. */
+    /** Runs a step once the disk works, unless the process is another one by then. */
     private void after(long delayNanos, Runnable action) {
-        int start = starts;
+        after(starts, delayNanos, action);
+    }
+
+    private void after(int start, long delayNanos, Runnable action) {
         scheduler.after(delayNanos, () -> {
-            if (start == starts) {
+            if (start != starts) {
+                return;
+            }
+            if (scheduler.nowNanos() < stalledUntilNanos) {
+                stalledSteps.add(() -> after(start, 0, action));
+            } else {
                 action.run();
             }
         });

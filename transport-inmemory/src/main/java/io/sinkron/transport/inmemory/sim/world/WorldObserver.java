@@ -43,6 +43,9 @@ public interface WorldObserver {
     /** A node answers a call of an application. */
     default void answered(NodeId node, long id, Answer answer) {}
 
+    /** A member or a client has ended a call that it took at this true time, whoever made it. */
+    default void ended(SimulatedHost host, Call call, long takenNanos, Answer answer) {}
+
     /** A node has decided what to do in a turn; nothing of it is done yet, and may not be for long. */
     default void decided(NodeId node, Node machine) {}
 

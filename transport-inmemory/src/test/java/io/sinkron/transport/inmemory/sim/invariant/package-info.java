@@ -46,6 +46,8 @@
  *   <li>M3: after healing, every node has the last write of every key
  *   <li>I1: a node refuses the disk of another one
  *   <li>I2: a node comes up on a full disk
+ *   <li>H1: if a node's calls have failed or stood still for ten seconds, a finding says why
+ *   <li>H2: a healed cluster has no finding
  *   <li>G0: the machine never throws, and a node that was started rightly doesn't stop
  *   <li>G2: each message survives the codec
  *   <li>G3: each call ends once, by its deadline

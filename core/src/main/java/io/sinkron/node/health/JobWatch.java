@@ -1,0 +1,125 @@
+package io.sinkron.node.health;
+
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
+import io.sinkron.lock.LastTick;
+import io.sinkron.lock.LockStatus.Holder;
+import io.sinkron.machine.lock.LockAnswer;
+import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.machine.lock.LockTable;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Finds scheduled jobs whose ticks don't run any more. Every member applies the requests for all ticks, so it finds
+ * them also where the jobs run in clients. A job is stopped if several of its ticks have met the same obstacle: a holder
+ * of its lock that doesn't let go, or a last tick of the future. Pure.
+ */
+@NullMarked
+final class JobWatch {
+    private static final int MAX_JOBS = 1_000;
+    private static final int MAX_FINDINGS = 16;
+
+    /** A job that is stopped for a shorter time has only run late, or its timer is catching up. */
+    private static final long LASTING_NANOS = Duration.ofSeconds(8).toNanos();
+
+    /** How long a last tick of the future is listed after the last refusal. No job may be left that asks. */
+    private static final long REFUSED_NANOS = Duration.ofMinutes(15).toNanos();
+
+    /** By the jobs' names, the longest unasked first. */
+    private final Map<String, Skips> jobs = new LinkedHashMap<>();
+
+    /**
+     * The ticks that have met one obstacle.
+     *
+     * @param isHeld whether the obstacle is a holder
+     * @param obstacle the holder's fencing token, or else the last tick
+     */
+    private record Skips(boolean isHeld, long obstacle, long firstTick, long firstNanos, long tick, long nanos) {}
+
+    /** Takes a request for a tick that the table has just applied. */
+    void asked(LockCommand.Acquire request, long tick, LockTable locks, long now) {
+        String job = request.lock();
+        Optional<Long> last = lastTick(job, locks);
+        Optional<Holder> holder =
+                holder(job, locks).filter(held -> !held.owner().equals(request.owner()));
+        if (last.isPresent() && last.get() >= tick) {
+            if (last.get() > tick) {
+                skipped(job, new Skips(false, last.get(), tick, now, tick, now));
+            }
+        } else {
+            holder.ifPresent(held -> skipped(job, new Skips(true, held.token(), tick, now, tick, now)));
+        }
+    }
+
+    private void skipped(String job, Skips one) {
+        Skips before = jobs.remove(job);
+        if (before == null || before.isHeld != one.isHeld || before.obstacle != one.obstacle) {
+            jobs.put(job, one);
+        } else if (one.tick > before.tick) {
+            jobs.put(
+                    job, new Skips(one.isHeld, one.obstacle, before.firstTick, before.firstNanos, one.tick, one.nanos));
+        } else {
+            jobs.put(job, before);
+        }
+        if (jobs.size() > MAX_JOBS) {
+            jobs.remove(jobs.keySet().iterator().next());
+        }
+    }
+
+    /** Returns the findings, and forgets the jobs whose obstacle is gone. */
+    List<Finding> judge(LockTable locks, long now) {
+        List<Finding> findings = new ArrayList<>(0);
+        jobs.entrySet().removeIf(entry -> {
+            String job = entry.getKey();
+            Skips skips = entry.getValue();
+            Optional<Finding> finding = skips.isHeld ? held(job, skips, locks, now) : ahead(job, skips, locks, now);
+            boolean isLasting = (skips.isHeld ? now : skips.nanos) - skips.firstNanos >= LASTING_NANOS;
+            if (isLasting && skips.tick > skips.firstTick && findings.size() < MAX_FINDINGS) {
+                finding.ifPresent(findings::add);
+            }
+            return finding.isEmpty();
+        });
+        return findings;
+    }
+
+    private static Optional<Finding> held(String job, Skips skips, LockTable locks, long now) {
+        return holder(job, locks)
+                .filter(holder -> holder.token() == skips.obstacle)
+                .map(holder -> FindingCode.JOB_STUCK.finding(
+                        job,
+                        ticks(job, skips) + " have not run, because '"
+                                + holder.owner().name() + "' of session '"
+                                + holder.owner().session() + "' has held its lock for more than "
+                                + Duration.ofNanos(now - skips.firstNanos).toSeconds() + " s"));
+    }
+
+    private static Optional<Finding> ahead(String job, Skips skips, LockTable locks, long now) {
+        return lastTick(job, locks)
+                .filter(last -> last == skips.obstacle && now - skips.nanos < REFUSED_NANOS)
+                .map(last -> FindingCode.RUN_ONCE_REFUSED.finding(
+                        job, ticks(job, skips) + " are skipped, because the later tick " + last + " has run"));
+    }
+
+    private static String ticks(String job, Skips skips) {
+        return "the ticks " + skips.firstTick + " to " + skips.tick + " of the job '" + job + "'";
+    }
+
+    private static Optional<Holder> holder(String job, LockTable locks) {
+        return ((LockAnswer.LockView) locks.read(new LockCommand.ReadLock(job), 0))
+                .holders().stream().findFirst();
+    }
+
+    private static Optional<Long> lastTick(String job, LockTable locks) {
+        return ((LockAnswer.Ticks) locks.read(new LockCommand.ReadTicks(job, "", 1), 0))
+                .ticks().stream()
+                        .filter(last -> last.name().equals(job))
+                        .map(LastTick::tick)
+                        .findFirst();
+    }
+}
