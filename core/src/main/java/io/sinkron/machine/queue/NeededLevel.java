@@ -16,6 +16,9 @@ public record NeededLevel(int level, String feature) {
     /** The level of a {@code sendLatest} that is one operation of the store. */
     public static final NeededLevel SEND_LATEST = new NeededLevel(FeatureLevel.V4, "sendLatest");
 
+    /** The level of a wait for a message that takes none. */
+    public static final NeededLevel WATCH = new NeededLevel(FeatureLevel.V4, "watching a queue");
+
     private static final NeededLevel ANY = new NeededLevel(FeatureLevel.V1, "a queue");
 
     /** Returns the highest level that a part of the operation needs. */
@@ -41,8 +44,11 @@ public record NeededLevel(int level, String feature) {
         return ANY;
     }
 
-    /** Returns the level that a request's operation needs. Every level has the other requests. */
+    /** Returns the level that a request or its operation needs. */
     public static NeededLevel of(QueueRequest request) {
-        return request instanceof QueueRequest.Operate operate ? of(operate.operation()) : ANY;
+        if (request instanceof QueueRequest.Operate operate) {
+            return of(operate.operation());
+        }
+        return request instanceof QueueRequest.Dequeue dequeue && dequeue.max() == 0 ? WATCH : ANY;
     }
 }

@@ -1,6 +1,6 @@
 package io.sinkron.service.queue;
 
-import io.sinkron.common.FeatureLevel;
+import io.sinkron.machine.queue.NeededLevel;
 import io.sinkron.queue.ConsumerOptions.Rate;
 import io.sinkron.service.Calls;
 import io.sinkron.service.lock.KeptSession;
@@ -104,7 +104,7 @@ final class Pacer {
      * a message and gives it back. Another consumer may overtake that message meanwhile.
      */
     private CompletableFuture<Reservation.Result> watch(Reservation whole, KeptSession session, Duration wait) {
-        int max = calls.port().status().level() >= FeatureLevel.V4 ? 0 : 1;
+        int max = calls.port().status().level() >= NeededLevel.WATCH.level() ? 0 : 1;
         return receive(whole, session, max, wait).thenApply(got -> {
             expectsMessages = got.wasReady();
             return got.withoutPermit();
@@ -118,7 +118,7 @@ final class Pacer {
         whole.onWithdrawal(turn::giveUp);
         return turn.granted().thenCompose(granted -> {
             whole.onWithdrawal(() -> {});
-            // Giving a short turn back isn't worth that the next one waits for this receive.
+            // A short turn is spent at once, so that the next consumer needn't wait for this receive.
             boolean isShort = length.toMillis() <= BATCH_MILLIS;
             if (isShort) {
                 turn.use();
