@@ -32,6 +32,10 @@
     <!-- The store uses these itself. Lettuce 6 doesn't bring the DNS resolver. -->
     <dependency>
       <groupId>io.netty</groupId>
+      <artifactId>netty-buffer</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
       <artifactId>netty-common</artifactId>
     </dependency>
     <dependency>

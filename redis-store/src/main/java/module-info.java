@@ -2,6 +2,7 @@
 module io.sinkron.redis {
     requires transitive io.sinkron.core;
     requires static org.jspecify;
+    requires io.netty.buffer;
     requires io.netty.common;
     requires io.netty.handler;
     requires io.netty.resolver;

@@ -149,7 +149,7 @@ final class ClusterSlots {
 
     private synchronized void leave() {
         if (source != null) {
-            var unused = source.connection().closeAsync();
+            servers.close(source.connection());
             source = null;
         }
     }

@@ -208,6 +208,10 @@ final class RedisAddress {
         return scheme.endsWith("socket");
     }
 
+    /**
+     * Returns whether connections begin with a TLS handshake. That holds for {@code redis+tls://} too, although Lettuce
+     * reads it as StartTLS: Redis has none, and Lettuce would send the password before the handshake.
+     */
     boolean isTls() {
         return scheme.startsWith("rediss") || scheme.endsWith("ssl") || scheme.endsWith("tls");
     }
@@ -239,10 +243,7 @@ final class RedisAddress {
     }
 
     private RedisURI.Builder at(Host host) {
-        return RedisURI.Builder.redis(host.name(), host.port())
-                .withSsl(isTls())
-                .withStartTls(scheme.endsWith("tls"))
-                .withVerifyPeer(verifyMode);
+        return RedisURI.Builder.redis(host.name(), host.port()).withSsl(isTls()).withVerifyPeer(verifyMode);
     }
 
     private RedisURI build(RedisURI.Builder builder, String name, String secret, Duration timeout) {

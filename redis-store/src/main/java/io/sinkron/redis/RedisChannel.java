@@ -414,7 +414,7 @@ final class RedisChannel {
     private void drain(Link old) {
         Runnable close = () -> {
             old.server.replaced().cancel(false);
-            old.connection().closeAsync();
+            servers.close(old.connection());
         };
         servers.timer().schedule(close, old.connection().getTimeout().toMillis(), TimeUnit.MILLISECONDS);
     }
@@ -456,7 +456,7 @@ final class RedisChannel {
             }
         }
         if (isClosed) {
-            found.connection().closeAsync();
+            servers.close(found.connection());
             return false;
         }
         found.replaced().thenAccept(reason -> note(fresh, Sign.MOVED, reason));
@@ -465,7 +465,7 @@ final class RedisChannel {
 
     /** Outstanding calls fail. Idempotent. */
     void close() {
-        end().ifPresent(last -> last.connection().closeAsync());
+        end().ifPresent(last -> servers.close(last.connection()));
     }
 
     /** Refuses further calls; outstanding ones still get their answers. */

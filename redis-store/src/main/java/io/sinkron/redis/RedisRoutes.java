@@ -40,6 +40,7 @@ final class RedisRoutes implements AutoCloseable {
     private static final int CHECKS_PER_READING = 5;
 
     private static final long START_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long RETRY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final RedisServers servers;
     private final RedisOptions options;
@@ -93,7 +94,7 @@ final class RedisRoutes implements AutoCloseable {
         Deque<RedisServers.Server> made = new ArrayDeque<>();
         try {
             do {
-                made.add(servers.connect(start).toCompletableFuture().join());
+                made.add(connectPatiently(servers, start));
             } while (made.getFirst().slots() != Slots.CLUSTER && made.size() <= options.connections());
             RedisRoutes routes = new RedisRoutes(
                     servers,
@@ -106,7 +107,29 @@ final class RedisRoutes implements AutoCloseable {
             }
             return routes;
         } finally {
-            made.forEach(unused -> unused.connection().closeAsync());
+            made.forEach(unused -> servers.close(unused.connection()));
+        }
+    }
+
+    /**
+     * Makes one connection, and tries again while nothing answers. Any answer ends the start at once, be it a wrong
+     * password, an unknown name or a closed port, so that a mistake in the URI shows.
+     */
+    private static RedisServers.Server connectPatiently(RedisServers servers, Duration start) {
+        long deadline = System.nanoTime() + start.toNanos();
+        while (true) {
+            try {
+                Duration left = Duration.ofNanos(deadline - System.nanoTime());
+                return servers.connect(left).toCompletableFuture().join();
+            } catch (CompletionException e) {
+                if (!StoreErrors.isSilence(e)
+                        || deadline - System.nanoTime() <= RETRY_PAUSE_NANOS
+                        || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                LOG.info("No answer from Redis at {}: {}. Trying again", servers, StoreErrors.rootMessage(e));
+                LockSupport.parkNanos(RETRY_PAUSE_NANOS);
+            }
         }
     }
 
@@ -200,11 +223,14 @@ final class RedisRoutes implements AutoCloseable {
     List<Finding> findings(List<RedisChannel> channels) {
         if (isClosed) {
             return List.of();
-        } else if (slots != null && nodes.isEmpty()) {
-            anyNode.channel().because(slots.trouble());
-            return RedisFindings.of(List.of(anyNode.channel()), refusal());
         }
-        return RedisFindings.of(channels, refusal());
+        List<RedisChannel> asked = channels;
+        if (slots != null && nodes.isEmpty()) {
+            anyNode.channel().because(slots.trouble());
+            asked = List.of(anyNode.channel());
+        }
+        return Stream.concat(RedisFindings.of(asked, refusal()).stream(), servers.findings().stream())
+                .toList();
     }
 
     /** Names the servers that calls go to. */

@@ -1,9 +1,6 @@
 package io.sinkron.redis;
 
 import io.lettuce.core.ClientOptions;
-import io.lettuce.core.RedisChannelHandler;
-import io.lettuce.core.RedisClient;
-import io.lettuce.core.RedisConnectionStateListener;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.SocketOptions;
@@ -12,20 +9,12 @@ import io.lettuce.core.TimeoutOptions;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.api.async.RedisAsyncCommands;
 import io.lettuce.core.codec.ByteArrayCodec;
-import io.lettuce.core.resource.ClientResources;
-import io.lettuce.core.resource.DefaultClientResources;
-import io.lettuce.core.resource.DefaultEventLoopGroupProvider;
-import io.lettuce.core.resource.EventLoopGroupProvider;
-import io.lettuce.core.resource.Transports;
-import io.netty.channel.EventLoopGroup;
-import io.netty.resolver.AddressResolverGroup;
 import io.netty.util.concurrent.EventExecutor;
 import io.sinkron.CertificateExpiry;
+import io.sinkron.Finding;
 import io.sinkron.redis.RedisAddress.Host;
 import io.sinkron.spi.StoreException;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,12 +24,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -49,8 +38,6 @@ import java.util.stream.Collectors;
  */
 final class RedisServers implements AutoCloseable {
     private static final List<Script> SCRIPTS = List.of(Script.MEMORY, Script.SWEEP, Script.UNLIST, Script.CLUSTER);
-    private static final int TIMER_THREADS = 2;
-    private static final long SHUTDOWN_SECONDS = 2;
     private static final byte[] NO_FIELD = new byte[0];
 
     /** The longest that a connection to a node of a cluster may take before the next node is tried. */
@@ -88,22 +75,13 @@ final class RedisServers implements AutoCloseable {
     private final Sentinels sentinels;
 
     private final AtomicInteger attempts = new AtomicInteger();
-    private final RedisClient client;
-    private final ClientResources resources;
-    private final AddressResolverGroup<InetSocketAddress> names;
-
-    /** One thread for all connections, so that it sends the calls that it has gathered without waking another one. */
-    private final EventLoopGroupProvider threads = new DefaultEventLoopGroupProvider(1);
-
-    private final EventLoopGroup loops;
+    private final RedisBuffers buffers;
+    private final RedisDialer dialer;
     private final KeyOwner owner;
     private final RedisOptions options;
     private final byte[] probe;
 
     private final AtomicLong unnamed = new AtomicLong();
-
-    /** Where the open connections lead. */
-    private final Map<Object, SocketAddress> addresses = new ConcurrentHashMap<>();
 
     /**
      * A connection whose server is ready.
@@ -129,7 +107,12 @@ final class RedisServers implements AutoCloseable {
      * @throws IllegalArgumentException for a URI that is none
      * @throws IOException if a TLS file that the URI names can't be used
      */
-    RedisServers(String uri, RedisOptions options, AddressResolverGroup<InetSocketAddress> names) throws IOException {
+    RedisServers(String uri, RedisOptions options, FreshNames names) throws IOException {
+        this(uri, options, names, System::nanoTime);
+    }
+
+    /** The same with another clock for the findings about past events. */
+    RedisServers(String uri, RedisOptions options, FreshNames names, LongSupplier nanos) throws IOException {
         this.address = new RedisAddress(uri);
         this.tls = new RedisTls(address);
         this.options = options;
@@ -137,29 +120,11 @@ final class RedisServers implements AutoCloseable {
                 address.toString(),
                 address.isSentinel() ? List.of() : address.servers(options.commandTimeout()),
                 false);
-        this.names = names;
-        this.resources = DefaultClientResources.builder()
-                .eventLoopGroupProvider(threads)
-                .computationThreadPoolSize(TIMER_THREADS)
-                .addressResolverGroup(names)
-                .build();
-        this.loops = threads.allocate(Transports.eventLoopGroupClass());
-        this.client = RedisClient.create(resources);
-        this.client.setOptions(clientOptions(options, tls.options()));
-        this.client.addListener(new RedisConnectionStateListener() {
-            @Override
-            public void onRedisConnected(RedisChannelHandler<?, ?> connection, SocketAddress address) {
-                addresses.put(connection, address);
-            }
-
-            @Override
-            public void onRedisDisconnected(RedisChannelHandler<?, ?> connection) {
-                addresses.remove(connection);
-            }
-        });
+        this.buffers = new RedisBuffers(nanos);
+        this.dialer = new RedisDialer(clientOptions(options, tls.options()), names, buffers);
         this.owner = new KeyOwner(options.prefix());
         this.sentinels =
-                address.isSentinel() ? new Sentinels(client, address, options.commandTimeout(), timer()) : null;
+                address.isSentinel() ? new Sentinels(dialer, address, options.commandTimeout(), timer()) : null;
         this.probe = (options.prefix() + ":probe").getBytes(StandardCharsets.UTF_8);
     }
 
@@ -216,22 +181,17 @@ final class RedisServers implements AutoCloseable {
             RedisURI uri = address.server(named.host(), options.commandTimeout());
             return connect(uri, within, connection -> prepared(connection, target))
                     .thenApply(server -> {
-                        server.replaced().thenRun(server.connection()::closeAsync);
+                        server.replaced().thenRun(() -> close(server.connection()));
                         sentinels.follow(named, server.replaced());
                         return server;
                     });
         });
     }
 
-    /** If none can be used, a server's own answer says more than another one's absence. */
-    private CompletionStage<Server> connect(Target target, Duration within, int turn, int others) {
+    private CompletableFuture<Server> connect(Target target, Duration within, int turn, int others) {
         RedisURI uri = target.uris().get(Math.floorMod(turn, target.uris().size()));
-        return connect(uri, within, connection -> prepared(connection, target))
-                .exceptionallyCompose(error -> others == 0
-                        ? CompletableFuture.failedFuture(error)
-                        : connect(target, within, turn + 1, others - 1)
-                                .exceptionallyCompose(later ->
-                                        CompletableFuture.failedFuture(StoreErrors.isRefusal(error) ? error : later)));
+        CompletableFuture<Server> attempt = connect(uri, within, connection -> prepared(connection, target));
+        return others == 0 ? attempt : StoreErrors.orElse(attempt, () -> connect(target, within, turn + 1, others - 1));
     }
 
     /** Connects to a node of a cluster, whatever its state. */
@@ -245,26 +205,18 @@ final class RedisServers implements AutoCloseable {
             Function<StatefulRedisConnection<byte[], byte[]>, CompletableFuture<T>> preparation) {
         CompletableFuture<T> result = new CompletableFuture<>();
         result.orTimeout(within.toNanos(), TimeUnit.NANOSECONDS);
-        try {
-            client.connectAsync(ByteArrayCodec.INSTANCE, uri).whenComplete((connection, error) -> {
-                if (error != null) {
+        dialer.connect(
+                        uri,
+                        (client, to) -> client.connectAsync(ByteArrayCodec.INSTANCE, to),
+                        connection -> preparation.apply(connection).thenAccept(ready -> {
+                            if (!result.complete(ready)) {
+                                close(connection); // it has come too late
+                            }
+                        }))
+                .exceptionally(error -> {
                     result.completeExceptionally(error);
-                } else {
-                    CompletableFuture.completedFuture(connection)
-                            .thenCompose(preparation)
-                            .whenComplete((ready, refusal) -> {
-                                if (refusal != null) {
-                                    result.completeExceptionally(refusal);
-                                }
-                                if (refusal != null || !result.complete(ready)) {
-                                    connection.closeAsync();
-                                }
-                            });
-                }
-            });
-        } catch (RuntimeException e) {
-            result.completeExceptionally(e); // otherwise no further attempt would start
-        }
+                    return null;
+                });
         return result;
     }
 
@@ -388,26 +340,19 @@ final class RedisServers implements AutoCloseable {
 
     /** Returns whether the URI's name resolves to another address than this connection's. False if unknown. */
     CompletionStage<Boolean> hasMoved(Target target, StatefulRedisConnection<byte[], byte[]> connection) {
-        if (!(addresses.get(connection) instanceof InetSocketAddress server)
-                || target.uris().size() != 1) {
-            return CompletableFuture.completedFuture(false);
-        }
-        RedisURI uri = target.uris().get(0);
-        CompletableFuture<Boolean> result = new CompletableFuture<>();
-        try {
-            names.getResolver(loops.next())
-                    .resolveAll(InetSocketAddress.createUnresolved(uri.getHost(), uri.getPort()))
-                    .addListener(
-                            found -> result.complete(found.isSuccess() && !leadsTo(server, (List<?>) found.getNow())));
-        } catch (RuntimeException e) {
-            result.complete(false); // a failed lookup proves nothing
-        }
-        return result;
+        return target.uris().size() == 1
+                ? dialer.hasMoved(target.uris().get(0), connection)
+                : CompletableFuture.completedFuture(false);
     }
 
-    private static boolean leadsTo(InetSocketAddress server, List<?> found) {
-        return found.stream()
-                .anyMatch(each -> ((InetSocketAddress) each).getAddress().equals(server.getAddress()));
+    /** Returns what is wrong with all connections alike. */
+    List<Finding> findings() {
+        return buffers.findings();
+    }
+
+    /** Closes one connection. Idempotent. */
+    void close(StatefulRedisConnection<byte[], byte[]> connection) {
+        dialer.close(connection);
     }
 
     /** A key of a hash that never exists: taking a field out of it is a write that changes nothing. */
@@ -417,12 +362,12 @@ final class RedisServers implements AutoCloseable {
 
     /** The thread that serves the connections. */
     EventExecutor loop() {
-        return loops.next();
+        return dialer.loop();
     }
 
     /** For what is to be done later. */
     ScheduledExecutorService timer() {
-        return resources.eventExecutorGroup();
+        return dialer.timer();
     }
 
     /** Without the password. */
@@ -434,10 +379,6 @@ final class RedisServers implements AutoCloseable {
     /** Ends all connections. */
     @Override
     public void close() {
-        client.shutdownAsync(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS).handle((done, error) -> {
-            resources.shutdown(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS);
-            threads.shutdown(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS);
-            return CompletableFuture.completedFuture(null);
-        });
+        dialer.close();
     }
 }

@@ -77,8 +77,10 @@ public final class RedisStores implements AutoCloseable {
      *     files. {@code sentinelUsername} and {@code sentinelPassword} are for Sentinels with their own credentials
      * @param options bounds and timeouts; {@link RedisOptions#DEFAULT} suits most
      * @return the stores; close both to close the connections
-     * @throws IOException if Redis isn't reachable within the connect timeout, refuses, or accepts no writes (a
-     *     replica, or one that is still loading), or if a TLS file can't be used; its message is one line without the password
+     * @throws IOException if Redis can't be used; the message is one line without the password. It is thrown at once if
+     *     the name is unknown, if the port is closed at all its addresses, if Redis refuses the password or accepts no
+     *     writes (a replica, or one that is still loading), if a TLS file can't be used, or if the versions of Lettuce
+     *     and Netty don't fit. While Redis or the name servers are silent, this method tries again for 30 s
      * @throws IllegalArgumentException for a URI that is none
      */
     public static RedisStores connect(String uri, RedisOptions options) throws IOException {
@@ -129,7 +131,12 @@ public final class RedisStores implements AutoCloseable {
             throws IOException {
         RedisOptions options =
                 given.withAcknowledge(Acknowledge.in(uri, given.acknowledge()), given.acknowledgeTimeout());
-        RedisServers servers = new RedisServers(uri, options, FreshNames.ofThisMachine());
+        RedisServers servers;
+        try {
+            servers = new RedisServers(uri, options, FreshNames.ofThisMachine(), parts.nanos());
+        } catch (LinkageError e) {
+            throw LibraryVersions.mismatch(e);
+        }
         Optional<KnownRedis> known = directory.map(path -> new KnownRedis(path, servers.address(), options.prefix()));
         RedisRoutes routes = routes(servers, known.flatMap(KnownRedis::slots), options, parts);
         known.ifPresent(

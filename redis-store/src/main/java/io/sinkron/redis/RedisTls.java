@@ -59,7 +59,7 @@ final class RedisTls {
     }
 
     SslOptions options() {
-        SslOptions.Builder options = SslOptions.builder();
+        SslOptions.Builder options = SslOptions.builder().jdkSslProvider();
         if (address.isTls()) {
             options.sslContext(context -> reload().configure().accept(context));
         }

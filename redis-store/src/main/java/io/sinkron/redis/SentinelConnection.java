@@ -1,6 +1,5 @@
 package io.sinkron.redis;
 
-import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.codec.StringCodec;
@@ -37,17 +36,13 @@ final class SentinelConnection {
 
     /** Two connections, because one that is subscribed takes no questions in RESP2. */
     private record Link(
-            StatefulRedisConnection<String, String> questions, StatefulRedisPubSubConnection<String, String> events) {
-        void close() {
-            var unused = CompletableFuture.allOf(questions.closeAsync(), events.closeAsync());
-        }
-    }
+            StatefulRedisConnection<String, String> questions, StatefulRedisPubSubConnection<String, String> events) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(SentinelConnection.class);
     private static final String SWITCHED = "+switch-master";
     private static final String[] EVENTS = {"+try-failover", "+elected-leader", SWITCHED};
 
-    private final RedisClient client;
+    private final RedisDialer dialer;
     private final RedisAddress address;
     private final Host host;
     private final Duration timeout;
@@ -68,13 +63,13 @@ final class SentinelConnection {
      * @param onSwitch called when this Sentinel has learned of another primary
      */
     SentinelConnection(
-            RedisClient client,
+            RedisDialer dialer,
             RedisAddress address,
             Host host,
             Duration timeout,
             Runnable onFailOver,
             Runnable onSwitch) {
-        this.client = client;
+        this.dialer = dialer;
         this.address = address;
         this.host = host;
         this.timeout = timeout;
@@ -129,7 +124,8 @@ final class SentinelConnection {
             link = CompletableFuture.failedFuture(error);
         }
         if (wasConnected) {
-            used.join().close();
+            dialer.close(used.join().questions());
+            dialer.close(used.join().events());
         }
         asksForPassword = false; // its password may have been removed
         boolean isNew = trouble.isEmpty();
@@ -141,15 +137,13 @@ final class SentinelConnection {
 
     private CompletableFuture<Link> connect() {
         RedisURI uri = address.sentinel(host, asksForPassword, timeout);
-        return CompletableFuture.completedFuture(uri)
-                .thenCompose(to -> client.connectAsync(StringCodec.UTF8, to))
-                .thenCompose(questions -> client.connectPubSubAsync(StringCodec.UTF8, uri)
-                        .thenCompose(events -> subscribe(new Link(questions, events)))
-                        .whenComplete((subscribed, error) -> {
-                            if (error != null) {
-                                var unused = questions.closeAsync();
-                            }
-                        }));
+        return dialer.connect(
+                uri,
+                (client, to) -> client.connectAsync(StringCodec.UTF8, to),
+                questions -> dialer.connect(
+                        uri,
+                        (client, to) -> client.connectPubSubAsync(StringCodec.UTF8, to),
+                        events -> subscribe(new Link(questions, events))));
     }
 
     private CompletionStage<Link> subscribe(Link fresh) {
@@ -166,7 +160,6 @@ final class SentinelConnection {
         });
         return fresh.events().async().subscribe(EVENTS).handle((done, error) -> {
             if (error != null && !StoreErrors.isNotOffered(error)) {
-                var unused = fresh.events().closeAsync();
                 throw new CompletionException(error);
             } else if (error != null) {
                 warnOfRights(error);

@@ -1,6 +1,5 @@
 package io.sinkron.redis;
 
-import io.lettuce.core.RedisClient;
 import io.sinkron.redis.RedisAddress.Host;
 import io.sinkron.redis.SentinelConnection.Report;
 import io.sinkron.spi.StoreException;
@@ -48,7 +47,7 @@ final class Sentinels {
     /** The pause between two questions during a fail-over. */
     private static final long POLL_MILLIS = 50;
 
-    private final RedisClient client;
+    private final RedisDialer dialer;
     private final RedisAddress address;
     private final Duration timeout;
     private final ScheduledExecutorService timer;
@@ -61,8 +60,8 @@ final class Sentinels {
 
     private long announcements;
 
-    Sentinels(RedisClient client, RedisAddress address, Duration timeout, ScheduledExecutorService timer) {
-        this.client = client;
+    Sentinels(RedisDialer dialer, RedisAddress address, Duration timeout, ScheduledExecutorService timer) {
+        this.dialer = dialer;
         this.address = address;
         this.timeout = timeout;
         this.timer = timer;
@@ -71,7 +70,7 @@ final class Sentinels {
 
     private void add(Host host) {
         sentinels.computeIfAbsent(
-                host, key -> new SentinelConnection(client, address, host, timeout, this::announced, this::check));
+                host, key -> new SentinelConnection(dialer, address, host, timeout, this::announced, this::check));
     }
 
     /** Returns the primary. During a fail-over it waits for the promotion, for at most {@code patience}. */
@@ -180,7 +179,15 @@ final class Sentinels {
         if (reports.isEmpty()) {
             String troubles =
                     asked.stream().map(SentinelConnection::trouble).distinct().collect(Collectors.joining("; "));
-            throw new CompletionException(new StoreException("no Sentinel names the primary: " + troubles, false));
+            StoreException none = new StoreException("no Sentinel names the primary: " + troubles, false);
+            List<Throwable> failures = answers.stream()
+                    .map(answer -> answer.handle((report, error) -> error).join())
+                    .toList();
+            // A start tries again after a silence, but not if a Sentinel has refused the password or the name.
+            if (failures.stream().noneMatch(StoreErrors::isRefusal)) {
+                failures.forEach(none::addSuppressed);
+            }
+            throw new CompletionException(none);
         }
         discover(reports.stream().flatMap(report -> report.others().stream()).collect(Collectors.toSet()));
         return Collections.max(reports, Comparator.comparingLong(Report::epoch).thenComparing(Report::isFailingOver));

@@ -3,14 +3,20 @@ package io.sinkron.redis;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisCommandTimeoutException;
 import io.lettuce.core.RedisException;
+import io.netty.channel.ConnectTimeoutException;
+import io.netty.resolver.dns.DnsNameResolverTimeoutException;
 import io.sinkron.spi.Reconnection.Sign;
 import io.sinkron.spi.StoreException;
+import java.nio.channels.ClosedChannelException;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Classifies failed commands: nothing was done, or the outcome is unknown.
@@ -81,6 +87,29 @@ final class StoreErrors {
     static boolean isRefusal(Throwable error) {
         Throwable root = root(error);
         return root instanceof RedisCommandExecutionException || root instanceof StoreException;
+    }
+
+    /** An attempt to connect got no answer, from the name servers or from the server. A packet may have been lost. */
+    static boolean isSilence(Throwable error) {
+        Throwable root = root(error);
+        return root instanceof TimeoutException
+                || root instanceof RedisCommandTimeoutException
+                || root instanceof ConnectTimeoutException
+                || root instanceof DnsNameResolverTimeoutException
+                // Lettuce closes a channel that is still connecting when the time of its handshake is over.
+                || root instanceof ClosedChannelException
+                || Stream.of(root.getSuppressed()).anyMatch(StoreErrors::isSilence);
+    }
+
+    /**
+     * Makes a further attempt to connect if the first one fails. If both fail, the more telling failure counts: first a
+     * server's own answer, then a silence, which may pass, and last an address without a server.
+     */
+    static <T> CompletableFuture<T> orElse(CompletableFuture<T> first, Supplier<CompletableFuture<T>> next) {
+        return first.exceptionallyCompose(error -> next.get().exceptionallyCompose(later -> {
+            boolean isFirstBetter = isRefusal(error) || (isSilence(error) && !isRefusal(later));
+            return CompletableFuture.failedFuture(isFirstBetter ? error : later);
+        }));
     }
 
     /** The keys of a command are in several slots; nothing was done. */

@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.netty.resolver.AddressResolverGroup;
 import io.netty.resolver.HostsFileEntriesProvider;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
@@ -21,7 +20,6 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -275,7 +273,7 @@ class PrimaryMovesTest {
     @Test
     void aNameThatLeadsElsewhereIsFollowed() throws Exception {
         AtomicReference<String> hosts = new AtomicReference<>("127.0.0.1 primary.test");
-        AddressResolverGroup<InetSocketAddress> names = FreshNames.with(() -> hostsFile(hosts.get()));
+        FreshNames names = FreshNames.with(() -> hostsFile(hosts.get()));
         try (TcpProxy elsewhere = secondAddress(name.port());
                 RedisServers servers = new RedisServers("redis://primary.test:" + name.port(), QUICK, names)) {
             RedisChannel channel = new RedisChannel(servers, await(servers.connect(Duration.ofSeconds(20))), QUICK);

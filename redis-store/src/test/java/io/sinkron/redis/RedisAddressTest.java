@@ -51,7 +51,6 @@ class RedisAddressTest {
                 "redis://user:p@ss@my_host",
                 "rediss://host?verifyPeer=ca",
                 "redis+ssl://host",
-                "redis+tls://host",
                 "redis-socket:///run/redis@main/redis.sock?database=1",
                 "redis-socket://user:secret@/run/redis.sock"
             })

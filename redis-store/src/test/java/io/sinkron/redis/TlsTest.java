@@ -129,6 +129,8 @@ class TlsTest {
         String trustsJava = good.replace("tlsCa=" + file("ca.pem"), "");
         assertRefused(trustsJava, "certification path");
         assertServes(trustsJava + "&verifyPeer=NONE");
+        assertServes(good.replace("rediss://", "redis+tls://"));
+        assertServes(good.replace("127.0.0.1", "localhost") + "&verifyPeer=CA");
         assertRefused(good.replace("ca.pem", "client.pem"), "certification path");
         assertRefused(good.replace("127.0.0.1", "localhost"), "localhost found");
     }

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.sinkron.Effort;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
+import io.sinkron.examples.testkit.Program;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
@@ -28,7 +29,8 @@ class ProcessClusterTest {
 
     @Test
     void aLeaderKilledUnderLoadRestarts() throws Exception {
-        try (ServerProcesses servers = new ServerProcesses(directory)) {
+        try (ServerProcesses servers =
+                new ServerProcesses(directory, SmallContainerTest.inContainer(Program.PRESENT), List.of())) {
             int leader = servers.leader(0);
             List<ApiCaller> survivors = List.of(
                     servers.node((leader + 1) % ServerProcesses.COUNT),
@@ -61,7 +63,7 @@ class ProcessClusterTest {
             assertEquals(Set.of(), lost, "acknowledged messages that never came out");
             assertHeld(survivors.get(1), session, heldToken);
 
-            servers.restart(leader);
+            servers.restart(leader, SmallContainerTest.inContainer(Program.PRESENT));
             ApiCaller returned = servers.node(leader);
             assertHeld(returned, session, heldToken);
             load.assertNoWriteWasLost(List.of(returned));

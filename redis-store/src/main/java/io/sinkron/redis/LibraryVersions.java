@@ -1,0 +1,26 @@
+package io.sinkron.redis;
+
+import io.lettuce.core.RedisClient;
+import io.netty.channel.Channel;
+import java.io.IOException;
+import java.util.Objects;
+import org.jspecify.annotations.NullMarked;
+
+/** Explains the failure of a start whose Lettuce and Netty don't fit together. An application chooses both versions. */
+@NullMarked
+final class LibraryVersions {
+    private LibraryVersions() {}
+
+    /** Returns the exception for a class or method that Lettuce has missed. */
+    static IOException mismatch(LinkageError cause) {
+        return new IOException(
+                "Lettuce " + version(RedisClient.class) + " cannot run with Netty " + version(Channel.class) + " ("
+                        + cause + "). Lettuce 7 needs Netty 4.2; with Netty 4.1 use Lettuce 6.6 or a later 6.x."
+                        + " All parts of Netty must have the same version",
+                cause);
+    }
+
+    private static String version(Class<?> type) {
+        return Objects.requireNonNullElse(type.getPackage().getImplementationVersion(), "of an unknown version");
+    }
+}

@@ -1,0 +1,230 @@
+package io.sinkron.redis;
+
+import io.lettuce.core.ClientOptions;
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.RedisURI;
+import io.lettuce.core.api.StatefulConnection;
+import io.lettuce.core.resource.ClientResources;
+import io.lettuce.core.resource.DefaultClientResources;
+import io.lettuce.core.resource.DefaultEventLoopGroupProvider;
+import io.lettuce.core.resource.EventLoopGroupProvider;
+import io.lettuce.core.resource.SocketAddressResolver;
+import io.lettuce.core.resource.Transports;
+import io.netty.resolver.DefaultAddressResolverGroup;
+import io.netty.util.concurrent.EventExecutor;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.UnknownHostException;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Opens and closes all connections to Redis and Sentinel, and owns Lettuce's client and threads. Thread-safe.
+ *
+ * <p>It looks names up by itself, and tries each of their addresses. Lettuce would try only the first address, and
+ * would count the look-up towards the short time of its handshake.
+ */
+@NullMarked
+@SuppressWarnings("FutureReturnValueIgnored") // nobody waits for the end of a close
+final class RedisDialer {
+    private static final int TIMER_THREADS = 2;
+    private static final long SHUTDOWN_SECONDS = 2;
+    private static final int MAX_FAILED = 256;
+
+    private final FreshNames names;
+    private final RedisClient client;
+    private final ClientResources resources;
+
+    /** One thread for all connections, so that it sends the calls that it has gathered without waking another one. */
+    private final EventLoopGroupProvider threads = new DefaultEventLoopGroupProvider(1);
+
+    private final EventExecutor loop;
+
+    /** The address that each attempt in progress shall use. Each attempt has its own copy of the URI. */
+    private final Map<RedisURI, InetSocketAddress> chosen = Collections.synchronizedMap(new IdentityHashMap<>());
+
+    /** The addresses at which the last attempt has failed, the oldest first. Guarded by this. */
+    private final Set<InetSocketAddress> failed = new LinkedHashSet<>();
+
+    /** The connections that nobody has closed yet, each with the address that its name had. */
+    private final Map<StatefulConnection<?, ?>, List<InetAddress>> open = new ConcurrentHashMap<>();
+
+    /** Completes when all connections that were closed so far have ended. */
+    private final AtomicReference<CompletableFuture<Void>> closing =
+            new AtomicReference<>(CompletableFuture.completedFuture(null));
+
+    RedisDialer(ClientOptions options, FreshNames names, RedisBuffers buffers) {
+        this.names = names;
+        this.resources = DefaultClientResources.builder()
+                .eventLoopGroupProvider(threads)
+                .computationThreadPoolSize(TIMER_THREADS)
+                .socketAddressResolver(new ChosenAddresses())
+                .addressResolverGroup(DefaultAddressResolverGroup.INSTANCE) // it gets no names, and so never blocks
+                .nettyCustomizer(buffers)
+                .build();
+        this.loop = threads.allocate(Transports.eventLoopGroupClass()).next();
+        this.client = RedisClient.create(resources);
+        this.client.setOptions(options);
+    }
+
+    /**
+     * Connects to the first address of the URI's host at which the preparation succeeds.
+     *
+     * @param opening asks Lettuce for the right kind of connection
+     * @param preparation makes the connection ready; if it fails, the connection is closed
+     */
+    <C extends StatefulConnection<?, ?>, T> CompletableFuture<T> connect(
+            RedisURI uri,
+            BiFunction<RedisClient, RedisURI, CompletionStage<C>> opening,
+            Function<C, CompletionStage<T>> preparation) {
+        Attempts<C, T> attempts = new Attempts<>(uri, opening, preparation);
+        if (!hasName(uri)) {
+            return attempts.open(uri, List.of());
+        }
+        return names.candidates(uri.getHost(), loop)
+                .thenCompose(found -> attempts.tryInTurn(failedLast(
+                        found.stream().map(address -> named(uri, address)).toList())));
+    }
+
+    private static boolean hasName(RedisURI uri) {
+        return uri.getHost() != null && FreshNames.isName(uri.getHost());
+    }
+
+    /** TLS compares the server's certificate with the name that the address carries. */
+    private static InetSocketAddress named(RedisURI uri, InetAddress address) {
+        try {
+            return new InetSocketAddress(InetAddress.getByAddress(uri.getHost(), address.getAddress()), uri.getPort());
+        } catch (UnknownHostException wrongLength) {
+            throw new IllegalStateException(wrongLength);
+        }
+    }
+
+    private synchronized List<InetSocketAddress> failedLast(List<InetSocketAddress> addresses) {
+        List<InetSocketAddress> order = List.copyOf(failed);
+        return addresses.stream()
+                .sorted(Comparator.comparingInt(order::indexOf))
+                .toList();
+    }
+
+    private synchronized void note(InetSocketAddress address, boolean hasFailed) {
+        failed.remove(address);
+        if (hasFailed && failed.add(address) && failed.size() > MAX_FAILED) {
+            failed.remove(failed.iterator().next());
+        }
+    }
+
+    /** Returns whether the URI's name has ceased to lead to this connection's server. False if that is unknown. */
+    CompletionStage<Boolean> hasMoved(RedisURI uri, StatefulConnection<?, ?> connection) {
+        List<InetAddress> used = open.getOrDefault(connection, List.of());
+        return used.isEmpty() || !hasName(uri)
+                ? CompletableFuture.completedFuture(false)
+                : names.present(uri.getHost(), loop)
+                        .handle((found, error) -> error == null && !found.containsAll(used));
+    }
+
+    /** Returns the thread that serves the connections. */
+    EventExecutor loop() {
+        return loop;
+    }
+
+    ScheduledExecutorService timer() {
+        return resources.eventExecutorGroup();
+    }
+
+    /** Closes a connection. Lettuce logs a warning at a second close, so this method passes on only the first. */
+    void close(StatefulConnection<?, ?> connection) {
+        CompletableFuture<Void> closed = new CompletableFuture<>();
+        closing.updateAndGet(earlier -> CompletableFuture.allOf(earlier, closed));
+        if (open.remove(connection) == null) {
+            closed.complete(null);
+        } else {
+            connection.closeAsync().whenComplete((done, error) -> closed.complete(null));
+        }
+    }
+
+    /** Ends all connections, and then the threads. Lettuce would close each connection again that has not ended yet. */
+    void close() {
+        open.keySet().forEach(this::close);
+        Objects.requireNonNull(closing.get())
+                .completeOnTimeout(null, SHUTDOWN_SECONDS, TimeUnit.SECONDS)
+                .thenCompose(closed -> client.shutdownAsync(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS))
+                .whenComplete((done, error) -> {
+                    resources.shutdown(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS);
+                    threads.shutdown(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS);
+                });
+    }
+
+    private final class ChosenAddresses extends SocketAddressResolver {
+        @Override
+        public SocketAddress resolve(RedisURI uri) {
+            SocketAddress address = chosen.get(uri);
+            return address == null ? super.resolve(uri) : address;
+        }
+    }
+
+    /** The attempts to make one connection. */
+    private final class Attempts<C extends StatefulConnection<?, ?>, T> {
+        private final RedisURI uri;
+        private final BiFunction<RedisClient, RedisURI, CompletionStage<C>> opening;
+        private final Function<C, CompletionStage<T>> preparation;
+
+        Attempts(
+                RedisURI uri,
+                BiFunction<RedisClient, RedisURI, CompletionStage<C>> opening,
+                Function<C, CompletionStage<T>> preparation) {
+            this.uri = uri;
+            this.opening = opening;
+            this.preparation = preparation;
+        }
+
+        CompletableFuture<T> tryInTurn(List<InetSocketAddress> addresses) {
+            InetSocketAddress first = addresses.get(0);
+            RedisURI copy = RedisURI.builder(uri).build();
+            chosen.put(copy, first);
+            CompletableFuture<T> attempt = open(copy, List.of(first.getAddress()))
+                    .whenComplete((ready, error) -> {
+                        chosen.remove(copy);
+                        note(first, error != null);
+                    });
+            return addresses.size() == 1
+                    ? attempt
+                    : StoreErrors.orElse(attempt, () -> tryInTurn(addresses.subList(1, addresses.size())));
+        }
+
+        CompletableFuture<T> open(RedisURI target, List<InetAddress> address) {
+            // Inside of a stage, so that an exception of Lettuce fails the attempt and lets the next one start.
+            return CompletableFuture.completedFuture(target)
+                    .thenCompose(to -> opening.apply(client, to))
+                    .thenCompose(connection -> {
+                        open.put(connection, address);
+                        return prepare(connection);
+                    });
+        }
+
+        private CompletableFuture<T> prepare(C connection) {
+            return CompletableFuture.completedFuture(connection)
+                    .thenCompose(preparation)
+                    .whenComplete((ready, refusal) -> {
+                        if (refusal != null) {
+                            close(connection);
+                        }
+                    });
+        }
+    }
+}
