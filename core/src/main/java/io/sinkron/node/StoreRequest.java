@@ -40,16 +40,17 @@ public sealed interface StoreRequest {
      *
      * @param clusterMillis the cluster's time, for an external store; 0 if it isn't known
      * @param isUrgent whether the next view waits for them: see {@link io.sinkron.spi.MemoryStore#save}
+     * @param level the cluster's feature level, for an external store; 0 if it isn't known
      */
-    record Memory(List<MemoryOp> operations, long clusterMillis, boolean isUrgent) implements StoreRequest {
+    record Memory(List<MemoryOp> operations, long clusterMillis, boolean isUrgent, int level) implements StoreRequest {
         /** Creates a request that a full store may refuse. */
-        public Memory(List<MemoryOp> operations, long clusterMillis) {
-            this(operations, clusterMillis, false);
+        public Memory(List<MemoryOp> operations, long clusterMillis, int level) {
+            this(operations, clusterMillis, false, level);
         }
 
-        /** Creates a request without a time. */
+        /** Creates a request without a time and a level. */
         public Memory(List<MemoryOp> operations) {
-            this(operations, 0);
+            this(operations, 0, 0);
         }
     }
 

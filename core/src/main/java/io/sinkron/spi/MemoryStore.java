@@ -78,6 +78,17 @@ public interface MemoryStore extends Adapter, AutoCloseable {
     }
 
     /**
+     * Asks the store to forget a removed or expired key only when a {@linkplain MemoryUpkeep#horizon horizon} has reached
+     * its version. A member behind a partial cut may keep an older value of the key for any length of time, and an absent
+     * key would accept that value. The store reports such keys as {@link MemoryUsage#waiting}, and then gets a horizon
+     * every few seconds. A member calls this once, before its first operation at feature level 4. Must not block.
+     *
+     * <p>By default the store goes on forgetting keys by their time alone. An older value may then return after a cut
+     * that lasts longer than that time.
+     */
+    default void keepUntilHorizon() {}
+
+    /**
      * Some of the keys. Immutable.
      *
      * @param keys in any order; there may be none though more pages follow

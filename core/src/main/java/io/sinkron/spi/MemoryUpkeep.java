@@ -18,9 +18,11 @@ import org.jspecify.annotations.NullMarked;
  * @param cache the name of the cache whose oldest entries are wanted
  * @param onlyLoaded whether entries that were put are left out
  * @param limit how many entries are wanted; 0 for none
+ * @param keepsDead whether dead keys stay for their usual time. The horizon then only lets the store forget the keys up
+ *     to it when that time is over: see {@link MemoryStore#keepUntilHorizon}
  */
 @NullMarked
-public record MemoryUpkeep(long epoch, long horizon, List<Bytes> spared, String cache, boolean onlyLoaded, int limit) {
+public record MemoryUpkeep(long epoch, long horizon, List<Bytes> spared, String cache, boolean onlyLoaded, int limit, boolean keepsDead) {
     /**
      * Makes an immutable copy.
      *
@@ -30,8 +32,23 @@ public record MemoryUpkeep(long epoch, long horizon, List<Bytes> spared, String 
      * @param cache the name of the cache whose oldest entries are wanted
      * @param onlyLoaded whether entries that were put are left out
      * @param limit how many entries are wanted
+     * @param keepsDead whether dead keys stay for their usual time
      */
     public MemoryUpkeep {
         spared = List.copyOf(spared);
+    }
+
+    /**
+     * Creates a step whose horizon, if it has one, forgets dead keys at once.
+     *
+     * @param epoch the epoch of the active view
+     * @param horizon the version up to which dead keys are forgotten; 0 for none
+     * @param spared the keys that move to the end of their order
+     * @param cache the name of the cache whose oldest entries are wanted
+     * @param onlyLoaded whether entries that were put are left out
+     * @param limit how many entries are wanted
+     */
+    public MemoryUpkeep(long epoch, long horizon, List<Bytes> spared, String cache, boolean onlyLoaded, int limit) {
+        this(epoch, horizon, spared, cache, onlyLoaded, limit, false);
     }
 }

@@ -15,10 +15,11 @@ import org.jspecify.annotations.NullMarked;
  * @param usedBytes all that the store contains, also besides caches
  * @param maxBytes the size at which the store refuses data; 0 if it has no such limit
  * @param expired the parts of {@code caches} that have expired, for the caches that have such entries
+ * @param waiting the keys that wait for a horizon
  */
 @NullMarked
 public record MemoryUsage(
-        List<CacheUse> caches, Dead dead, List<Entry> oldest, long usedBytes, long maxBytes, List<Expired> expired)
+        List<CacheUse> caches, Dead dead, List<Entry> oldest, long usedBytes, long maxBytes, List<Expired> expired, Waiting waiting)
         implements Answer {
     /** The usage of a store that counts nothing. Nothing is evicted from such a store. */
     public static final MemoryUsage UNKNOWN = new MemoryUsage(List.of(), Dead.NONE, List.of(), 0, Long.MAX_VALUE);
@@ -32,6 +33,7 @@ public record MemoryUsage(
      * @param usedBytes all that the store contains
      * @param maxBytes the size at which the store refuses data; 0 if it has no such limit
      * @param expired the parts of {@code caches} that have expired
+     * @param waiting the keys that wait for a horizon
      */
     public MemoryUsage {
         caches = List.copyOf(caches);
@@ -40,7 +42,7 @@ public record MemoryUsage(
     }
 
     /**
-     * Creates the usage of a store that doesn't count expired entries apart.
+     * Creates the usage of a store that doesn't count expired entries apart, and forgets keys by their time alone.
      *
      * @param caches the caches that have entries or a descriptor
      * @param dead the tombstones that a horizon would remove
@@ -49,7 +51,19 @@ public record MemoryUsage(
      * @param maxBytes the size at which the store refuses data; 0 if it has no such limit
      */
     public MemoryUsage(List<CacheUse> caches, Dead dead, List<Entry> oldest, long usedBytes, long maxBytes) {
-        this(caches, dead, oldest, usedBytes, maxBytes, List.of());
+        this(caches, dead, oldest, usedBytes, maxBytes, List.of(), Waiting.NONE);
+    }
+
+    /**
+     * The keys that the store can't forget yet, because no horizon has reached them: see
+     * {@link MemoryStore#keepUntilHorizon}.
+     *
+     * @param lowestVersion no such key has a lower version; 0 if there is none
+     * @param highestVersion no such key has a higher version; 0 if there is none
+     */
+    public record Waiting(long lowestVersion, long highestVersion) {
+        /** No key waits. */
+        public static final Waiting NONE = new Waiting(0, 0);
     }
 
     /**

@@ -73,6 +73,7 @@ public final class CacheWire {
 
     private static final int MEMORY_COMMAND = 64;
     private static final int FORGET_DEAD = 65;
+    private static final int RAISE_HORIZON = 66;
     private static final int EXECUTED = 96;
 
     private static final int GET_FENCED = 0;
@@ -326,13 +327,13 @@ public final class CacheWire {
 
     /** Writes the type and the command. */
     public static void writeCommand(WireWriter out, MemoryTable.ForgetDead command) {
-        out.u8(FORGET_DEAD).varint(command.epoch()).varint(command.horizon());
+        out.u8(command.keepsDead() ? RAISE_HORIZON : FORGET_DEAD).varint(command.epoch()).varint(command.horizon());
     }
 
     /** Reads the command of this type; the type byte has been read already. */
     public static CommandBody readCommand(int type, WireReader in) throws MalformedMessageException {
-        if (type == FORGET_DEAD) {
-            return new MemoryTable.ForgetDead(natural(in, "epoch"), natural(in, "horizon"));
+        if (type == FORGET_DEAD || type == RAISE_HORIZON) {
+            return new MemoryTable.ForgetDead(natural(in, "epoch"), natural(in, "horizon"), type == RAISE_HORIZON);
         }
         if (type != MEMORY_COMMAND) {
             throw in.malformed("no cache command has the type " + type);

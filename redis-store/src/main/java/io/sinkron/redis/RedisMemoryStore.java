@@ -54,6 +54,8 @@ final class RedisMemoryStore implements MemoryStore {
     /** The reads that can show only confirmed writes; null for none. */
     private volatile Reading confirmedReading;
 
+    private volatile boolean isKeptUntilHorizon;
+
     RedisMemoryStore(RedisOptions options, RedisRoutes routes, Runnable onClose) {
         String start = routes.isCluster() ? "{" + options.prefix() + "}" : options.prefix(); // all in one slot
         this.prefix = (start + ":mem:").getBytes(StandardCharsets.UTF_8);
@@ -169,6 +171,11 @@ final class RedisMemoryStore implements MemoryStore {
     }
 
     @Override
+    public void keepUntilHorizon() {
+        isKeptUntilHorizon = true;
+    }
+
+    @Override
     public CompletionStage<MemoryUsage> upkeep(MemoryUpkeep step) {
         StoreException refusal = refusal();
         if (refusal != null) {
@@ -181,7 +188,8 @@ final class RedisMemoryStore implements MemoryStore {
                 pattern(prefix, prefix.length),
                 step.cache().getBytes(StandardCharsets.UTF_8),
                 ascii(step.onlyLoaded() ? 1 : 0),
-                ascii(step.limit())));
+                ascii(step.limit()),
+ ascii(step.keepsDead() ? 1 : 0)));
         step.spared().forEach(key -> arguments.add(key.array()));
         // A step that a fail-over loses is done again, so it waits for no replica.
         return routes.memory(shared)
@@ -224,7 +232,7 @@ final class RedisMemoryStore implements MemoryStore {
             oldest.add(new MemoryUsage.Entry(Bytes.wrap((byte[]) entry.get(0)), number(entry, 1), number(entry, 2)));
         }
         MemoryUsage.Dead dead = new MemoryUsage.Dead(number(reply, 2), number(reply, 3), number(reply, 4));
-        return new MemoryUsage(caches, dead, oldest, number(reply, 0), number(reply, 1), expired);
+        return new MemoryUsage(caches, dead, oldest, number(reply, 0), number(reply, 1), expired, new MemoryUsage.Waiting(number(reply, 7), number(reply, 8)));
     }
 
     private static long number(List<?> reply, int index) {
@@ -280,7 +288,7 @@ final class RedisMemoryStore implements MemoryStore {
             String ofTombstone = !value.deleted()
                     ? ""
                     : (value.isDead() ? "d" : "") + (value.isMarked() ? "m" : "") + (value.isEvicted() ? "e" : "");
-            arguments.add(ascii(ofTombstone + (isUrgent ? "u" : "")));
+            arguments.add(ascii(ofTombstone + (isUrgent ? "u" : "") + (isKeptUntilHorizon ? "w" : "")));
         }
         byte[] key = ByteBuffer.allocate(prefix.length + op.key().size())
                 .put(prefix)

@@ -1,12 +1,14 @@
 -- One step of the upkeep of main memory: see MemoryUpkeep and memory-index.lua. KEYS[1] is not used. ARGV is the epoch, for how many milliseconds a dead key is
--- remembered, the horizon, the pattern of main memory's keys, the cache whose oldest entries are wanted, '1' for loaded ones only, how many, and the spared keys.
--- The reply has used and most bytes of Redis; bytes, lowest and highest version of the tombstones; nine values for each cache; three for each oldest entry.
+-- remembered, the horizon, the pattern of main memory's keys, the cache whose oldest entries are wanted, '1' for loaded ones only, how many, '1' if dead keys
+-- stay, and the spared keys.
+-- The reply has used and most bytes of Redis; bytes, lowest and highest version of the tombstones; nine values for each cache; three for each oldest entry;
+-- lowest and highest version of the waiting keys.
 local MOST_AT_ONCE = 500
 
 local all = redis.call('HMGET', KEYS[2], 'fence', 'floor', 'order', 'scan', 'horizon', 'horizonEpoch', 'markVersion', 'scanServer')
 if not all[1] then
   -- Nothing was ever read here, or Redis has lost everything. The first read must find that out.
-  return { '0', '0', '0', '0', '0', {}, {} }
+  return { '0', '0', '0', '0', '0', {}, {}, '0', '0' }
 end
 
 -- The upkeep makes room, so it must pass in a full Redis. That lets a script go on once it has written.
@@ -97,10 +99,22 @@ local function countExpired()
   end
 end
 
-local function forgetDead()
-  local horizon = math.max(tonumber(ARGV[3]), all[6] == ARGV[1] and tonumber(all[5]) or 0)
-  local floor = math.max(horizon, tonumber(all[2] or '0'))
-  redis.call('HSET', KEYS[2], 'fence', ARGV[1], 'floor', text(floor), 'horizon', text(horizon), 'horizonEpoch', ARGV[1])
+-- Lets Redis forget the waiting keys up to the horizon at their times. A key may have been written anew or removed since.
+local function endWaiting(horizon)
+  local waiting = redis.call('ZRANGEBYSCORE', WAITING, '-inf', text(horizon), 'WITHSCORES', 'LIMIT', 0, MOST_AT_ONCE)
+  for i = 1, #waiting, 2 do
+    local name = PREFIX .. waiting[i]
+    local stored = redis.call('HMGET', name, 'version', 'ends')
+    redis.call('ZREM', WAITING, waiting[i])
+    redis.call('HDEL', name, 'ends')
+    if stored[2] and tonumber(stored[1]) == tonumber(waiting[i + 1]) then
+      redis.call('PEXPIRE', name, text(math.max(1, tonumber(stored[2]) - nowMillis)))
+    end
+  end
+end
+
+local function forgetDead(horizon)
+  redis.call('HSET', KEYS[2], 'floor', text(math.max(horizon, tonumber(all[2] or '0'))))
   local markVersion = 0
   local dead = redis.call('ZRANGEBYSCORE', DEAD, '-inf', text(horizon), 'WITHSCORES', 'LIMIT', 0, MOST_AT_ONCE)
   for i = 1, #dead, 2 do
@@ -182,9 +196,14 @@ end
 local isCurrent = forgetEnded()
 countExpired()
 if ARGV[3] ~= '0' and tonumber(ARGV[1]) >= tonumber(all[1]) then
-  forgetDead()
+  local horizon = math.max(tonumber(ARGV[3]), all[6] == ARGV[1] and tonumber(all[5]) or 0)
+  redis.call('HSET', KEYS[2], 'fence', ARGV[1], 'horizon', text(horizon), 'horizonEpoch', ARGV[1])
+  if ARGV[8] == '0' then
+    forgetDead(horizon)
+  end
+  endWaiting(horizon)
 end
-for i = 8, #ARGV do
+for i = 9, #ARGV do
   spare(ARGV[i])
 end
 
@@ -196,13 +215,17 @@ local function figure(name)
   return type(info) == 'string' and string.match(info, '\n' .. name .. ':(%d+)') or '0'
 end
 
+local function versionAt(versions, rank)
+  return text(tonumber(redis.call('ZRANGE', versions, rank, rank, 'WITHSCORES')[2] or '0'))
+end
+
 -- Redis doesn't count the buffers for its replicas and its file against its limit.
 local used = tonumber(figure('used_memory')) - tonumber(figure('mem_not_counted_for_evict'))
 return {
   text(math.max(0, used)), figure('maxmemory'),
   redis.call('HGET', SIZES, 'dead') or '0',
-  text(tonumber(redis.call('ZRANGE', DEAD, 0, 0, 'WITHSCORES')[2] or '0')),
-  text(tonumber(redis.call('ZRANGE', DEAD, -1, -1, 'WITHSCORES')[2] or '0')),
+  versionAt(DEAD, 0), versionAt(DEAD, -1),
   caches(),
-  candidates
+  candidates,
+  versionAt(WAITING, 0), versionAt(WAITING, -1)
 }

@@ -1,6 +1,7 @@
 -- One operation on one key of main memory. KEYS[1] is a hash of its version and value, KEYS[2] one for all keys. ARGV is the caller's epoch, for how many
 -- milliseconds a dead key is remembered, for a fence the version that absent keys have at least, and for a write: version, life in milliseconds ('0' for no end), 'deleted',
 -- 'stored' or, for the descriptor of a cache, 'descriptor', the value, and for a tombstone the letters d (dead), m (marked), e (evicted) that apply to it.
+-- Any write may have the letters u (urgent) and w (its expiry waits for a horizon).
 -- A third value of the reply says that this is the first read: Redis is new, or has lost everything.
 
 -- Of all keys: 'fence' is the newest epoch that has read; 'newest' the highest version that was stored since the time 'since' of a key that will go,
@@ -64,7 +65,14 @@ redis.call('HSET', KEYS[1], 'version', ARGV[3], 'value', ARGV[6])
 if ARGV[5] ~= 'deleted' and ARGV[4] == '0' then
   redis.call('PERSIST', KEYS[1])
 else
-  redis.call('PEXPIRE', KEYS[1], text(tonumber(ARGV[4]) + keepMillis))
+  local keptMillis = tonumber(ARGV[4]) + keepMillis
+  if string.find(ARGV[7], 'w') then
+    redis.call('PERSIST', KEYS[1])
+    redis.call('HSET', KEYS[1], 'ends', text(nowMillis + keptMillis))
+    redis.call('ZADD', WAITING, ARGV[3], string.sub(KEYS[1], #PREFIX + 1))
+  else
+    redis.call('PEXPIRE', KEYS[1], text(keptMillis))
+  end
   if isOver then
     redis.call('HSET', KEYS[2], 'floor', floor, 'newest', ARGV[3], 'since', text(nowMillis))
   elseif higher(ARGV[3], newest) ~= newest then

@@ -42,7 +42,8 @@ import java.util.TreeSet;
  * operations of older epochs are refused. The <em>floor</em> is the highest version of any forgotten key. An absent key
  * has this version, so its next write gets a higher version than the key ever had.
  *
- * <p>A {@link Horizon} lets dead keys go before their minute is over.
+ * <p>A {@link Horizon} lets dead keys go before their minute is over. From feature level 4 on no key goes before the
+ * horizon has reached its version, because a member behind a cut may keep an older value for any length of time.
  */
 public final class MemoryTable {
     /**
@@ -52,8 +53,8 @@ public final class MemoryTable {
     private static final String GO_ON = "more";
 
     /**
-     * How long a dead key is kept, in cluster time. By then every node's clock agrees that it has expired, and no
-     * write-back of the same epoch is on its way any more. The fence refuses those of older epochs.
+     * How long a dead key is kept, in cluster time. By then every node's clock agrees that it has expired, and no client
+     * looks for its own write any more.
      */
     static final long LATE_MILLIS = 60_000;
 
@@ -86,6 +87,9 @@ public final class MemoryTable {
     private long nowMillis;
     private final MemoryIndex index = new MemoryIndex();
     private Horizon horizon = Horizon.NONE;
+
+    /** The highest version of a value that will be forgotten; no part of the replicated state. */
+    private long newestEnding;
 
     /** Counts the changes of keys; no part of the replicated state. */
     private long changes;
@@ -137,8 +141,23 @@ public final class MemoryTable {
         public static final Horizon NONE = new Horizon(0, 0, 0, 0);
     }
 
-    /** Forgets dead keys up to a version, some at a time: see {@link MemoryUpkeep}. From feature level 3 on. */
-    public record ForgetDead(long epoch, long horizon) implements CommandBody {}
+    /**
+     * Raises the horizon, and forgets dead keys up to it, some at a time: see {@link MemoryUpkeep}. From feature level 3
+     * on.
+     *
+     * @param keepsDead whether dead keys stay for their minute. From feature level 4 on
+     */
+    public record ForgetDead(long epoch, long horizon, boolean keepsDead) implements CommandBody {
+        /** Creates a command that forgets dead keys at once. */
+        public ForgetDead(long epoch, long horizon) {
+            this(epoch, horizon, false);
+        }
+
+        /** Creates the command for a step of the upkeep that has a horizon. */
+        public ForgetDead(MemoryUpkeep step) {
+            this(step.epoch(), step.horizon(), step.keepsDead());
+        }
+    }
 
     /**
      * One key.
@@ -191,6 +210,10 @@ public final class MemoryTable {
         long markVersion = horizon.markVersion();
         long markMillis = horizon.markMillis();
         fence = command.epoch();
+        if (command.keepsDead()) {
+            horizon = new Horizon(fence, version, markVersion, markMillis);
+            return;
+        }
         floor = Math.max(floor, version);
         StoredKey dead = index.firstDead();
         for (int i = 0; i < MAX_DEAD && dead != null && dead.value.version() <= version; i++) {
@@ -218,7 +241,11 @@ public final class MemoryTable {
                 index.dead(),
                 index.oldest(step.cache(), step.onlyLoaded(), step.limit()),
                 usedBytes,
-                maxBytes);
+                maxBytes,
+                List.of(),
+                newestEnding > horizon.version()
+                        ? new MemoryUsage.Waiting(horizon.version() + 1, newestEnding)
+                        : MemoryUsage.Waiting.NONE);
     }
 
     /** Returns the bytes of the loaded values that may be evicted. */
@@ -296,9 +323,45 @@ public final class MemoryTable {
         if (cell != null) {
             return cell.value;
         }
-        return horizon.markVersion() > 0 && nowMillis - horizon.markMillis() < LATE_MILLIS
+        return lacksMarks(nowMillis)
                 ? MemoryValue.absent(floor, horizon.markVersion(), horizon.markMillis())
                 : MemoryValue.absent(floor);
+    }
+
+    /** Whether a client may still look for a mark that was forgotten. */
+    private boolean lacksMarks(long clusterMillis) {
+        return horizon.markVersion() > 0 && clusterMillis - horizon.markMillis() < LATE_MILLIS;
+    }
+
+    /**
+     * Notes that a move of main memory begins, if this applied operation is its fence. The external store may have
+     * forgotten marks, and a move doesn't copy its note of them. From feature level 4 on.
+     */
+    public void noteIfMoved(MemoryOp op) {
+        if (op instanceof MemoryOp.Fence move && move.epoch() == fence) {
+            horizon = new Horizon(
+                    horizon.epoch(), horizon.version(), Math.max(horizon.markVersion(), move.floor()), nowMillis);
+        }
+    }
+
+    /**
+     * Returns the answer of an external store, to which main memory has moved. For a minute an absent key gets this
+     * table's note of forgotten marks, which a move doesn't copy.
+     */
+    public MemoryAnswer withForgottenMarks(MemoryAnswer answer, long clusterMillis) {
+        if (!(answer instanceof MemoryAnswer.Fetched fetched) || !lacksMarks(clusterMillis)) {
+            return answer;
+        }
+        MemoryValue value = fetched.value();
+        return value.isDead() && !value.isMarked() && RecentWrites.knownAfter(value.recent()) < horizon.markVersion()
+                ? new MemoryAnswer.Fetched(new MemoryValue(
+                        value.version(),
+                        true,
+                        value.value(),
+                        0,
+                        MemoryValue.absent(value.version(), horizon.markVersion(), horizon.markMillis())
+                                .recent()))
+                : answer;
     }
 
     /**
@@ -333,6 +396,7 @@ public final class MemoryTable {
         cell.value = value;
         cell.endMillis = endMillis;
         index.add(cell);
+        newestEnding = isEndless(value) ? newestEnding : Math.max(newestEnding, value.version());
         changes++;
         count(key, cell.bytes() - before);
         if (endMillis != 0) {
@@ -367,11 +431,18 @@ public final class MemoryTable {
         nowMillis = clusterMillis;
     }
 
-    /**
-     * Sets the cluster's time and forgets keys that have been dead for long enough, a limited number at a time. Call it
-     * only when all members' operations have settled.
-     */
+    /** Forgets keys by their time alone, as up to feature level 3. */
     public void passed(long clusterMillis) {
+        passed(clusterMillis, false);
+    }
+
+    /**
+     * Sets the cluster's time and forgets keys that have been dead for long enough, a limited number at a time.
+     *
+     * @param awaitsHorizon whether the forgetting stops at the first key above the horizon. Otherwise the caller must
+     *     know that no older values are on their way
+     */
+    public void passed(long clusterMillis, boolean awaitsHorizon) {
         at(clusterMillis);
         for (int i = 0; i < MAX_FORGOTTEN && !ends.isEmpty() && clusterMillis >= nextEndMillis(); i++) {
             Bytes key = ends.first().key();
@@ -379,6 +450,8 @@ public final class MemoryTable {
             MemoryValue value = cell.value;
             if (isEndless(value)) {
                 replace(key, cell, new MemoryValue(value.version(), false, value.value(), 0, List.of()), 0);
+            } else if (awaitsHorizon && value.version() > horizon.version()) {
+                return;
             } else {
                 cells.remove(key);
                 forgotten(key, cell);

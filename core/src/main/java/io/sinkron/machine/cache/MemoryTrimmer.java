@@ -19,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -38,7 +39,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A tombstone would stay for a minute, and a stream of new keys would fill the store with them. So {@link Settle}
  * also names the highest version of a dead key. Once every member has confirmed it, no member has or will write a value
  * up to that version which main memory lacks. The version is then the <em>horizon</em>: main memory can tell a late
- * write-back by its version alone, and forgets the tombstones (rules H1 to H4). Pure.
+ * write-back by its version alone, and forgets the tombstones (rules H1 to H4).
+ *
+ * <p>From feature level 4 on, main memory forgets no key above the horizon, however old. So the members also confirm the
+ * versions of waiting keys, every few seconds. Such a horizon lets dead keys stay for their usual time. Pure.
  */
 @NullMarked
 public final class MemoryTrimmer {
@@ -63,6 +67,15 @@ public final class MemoryTrimmer {
     private static final long ANSWER_NANOS = 100 * MILLISECOND;
 
     private static final long EVICT_NANOS = 2_000 * MILLISECOND;
+
+    /** The time between two horizons for waiting keys. Each one makes the members write their older values back. */
+    private static final long WAITING_NANOS = 5_000 * MILLISECOND;
+
+    /**
+     * How long no loaded value is evicted when eviction begins with an upgrade. The nodes can't record the options of their
+     * caches before that, and do so within this time.
+     */
+    private static final long UPGRADE_NANOS = 10_000 * MILLISECOND;
 
     /** The most bytes of one round. Their values pass through this member. */
     private static final long MAX_ROUND_BYTES = 8 << 20;
@@ -101,10 +114,27 @@ public final class MemoryTrimmer {
     /** The version that the members are asked to confirm; 0 for none. */
     private long proposed;
 
+    /** Whether that version is for waiting keys only. */
+    private boolean isProposedForWaiting;
+
     private long proposedNanos;
     private final Set<NodeId> unsettled = new HashSet<>();
     private long horizon;
     private boolean isHorizonDue;
+
+    /** The highest confirmed version. Unlike {@link #horizon}, it removes no dead key before its time. */
+    private long confirmed;
+
+    private boolean isConfirmedDue;
+
+    /** The feature level at this member's last turn in an active view; 0 before the first. */
+    private int level;
+
+    /** Whether eviction has begun with an upgrade, and no survey has succeeded since. */
+    private boolean isUpgraded;
+
+    /** The time before which no loaded value is evicted; empty if that is over. */
+    private OptionalLong pausedUntil = OptionalLong.empty();
 
     /** Whether evictions have left tombstones that no proposal covers. */
     private boolean hasTombstones;
@@ -157,6 +187,11 @@ public final class MemoryTrimmer {
 
     /** Goes on after the events of a turn. Returns a survey that is due; {@link #surveyed} must take its end. */
     public Optional<MemoryUpkeep> next(long now) {
+        if (context.level != level && context.placement != null) {
+            isUpgraded |= level > 0 && level < FeatureLevel.V3;
+            level = context.level;
+            dueAt(now);
+        }
         if (!isActive() || phase == Phase.SURVEYING) {
             return Optional.empty();
         }
@@ -167,7 +202,7 @@ public final class MemoryTrimmer {
             evict(now);
         }
         if (phase == Phase.EVICTING && evicting.isEmpty()) {
-            boolean isWaiting = hasFailed || (candidates.isEmpty() && !isHorizonDue);
+            boolean isWaiting = hasFailed || (candidates.isEmpty() && !isHorizonDue && !isConfirmedDue);
             // A member that doesn't confirm a version is asked ever less often.
             long pause = Math.min(Math.max(BUSY_NANOS, (now - proposedNanos) / 2), IDLE_NANOS);
             phase = Phase.IDLE;
@@ -191,6 +226,8 @@ public final class MemoryTrimmer {
         proposedNanos = now;
         horizon = 0;
         isHorizonDue = false;
+        confirmed = 0;
+        isConfirmedDue = false;
     }
 
     private MemoryUpkeep survey(long now) {
@@ -200,11 +237,12 @@ public final class MemoryTrimmer {
         admission.surveyBegins();
         MemoryUpkeep step = new MemoryUpkeep(
                 epoch,
-                isHorizonDue ? horizon : 0,
+                isHorizonDue ? horizon : isConfirmedDue ? confirmed : 0,
                 spared,
                 wanted.map(excess -> excess.cache().name()).orElse(""),
                 wanted.map(Excess::onlyLoaded).orElse(false),
-                wanted.isEmpty() ? 0 : Settle.MAX_CANDIDATES);
+                wanted.isEmpty() ? 0 : Settle.MAX_CANDIDATES,
+ !isHorizonDue && isConfirmedDue);
         spared.clear();
         return step;
     }
@@ -223,6 +261,12 @@ public final class MemoryTrimmer {
             dueNanos = now + IDLE_NANOS;
             surveyedNanos = now + WATCHFUL_NANOS;
             return;
+        }
+        if (isUpgraded) {
+            isUpgraded = false;
+            pausedUntil = OptionalLong.of(now + UPGRADE_NANOS);
+        } else if (pausedUntil.isPresent() && now - pausedUntil.getAsLong() >= 0) {
+            pausedUntil = OptionalLong.empty();
         }
         MemoryRoom room = new MemoryRoom(usage, budgetBytes);
         caches = withoutExpired(usage)
@@ -270,15 +314,14 @@ public final class MemoryTrimmer {
         if (proposed == 0
                 && dead.highestVersion() > horizon
                 && (room.hasManyDead() || (hasTombstones && now - proposedNanos >= IDLE_NANOS))) {
-            proposed = dead.highestVersion();
-            proposedNanos = now;
+            propose(dead.highestVersion(), false, now);
             hasTombstones = false;
-            setToMembers(unsettled);
         }
+        planForWaiting(level < FeatureLevel.V4 ? MemoryUsage.Waiting.NONE : usage.waiting(), now);
         boolean wasWanted = wanted.isPresent();
         Optional<Excess> surveyed =
                 wanted.flatMap(old -> room.excess(old.cache().name(), old.onlyLoaded()));
-        candidates = surveyed.map(excess -> covering(usage.oldest(), excess)).orElse(List.of());
+        candidates = surveyed.filter(excess -> pausedUntil.isEmpty() || !excess.onlyLoaded()).map(excess -> covering(usage.oldest(), excess)).orElse(List.of());
         onlyLoaded = surveyed.map(Excess::onlyLoaded).orElse(true);
         wanted = candidates.isEmpty() ? room.largestExcess() : surveyed;
         // A store that names no entry for an excess is not asked again at once.
@@ -292,6 +335,27 @@ public final class MemoryTrimmer {
         } else if (hasTombstones || wanted.isPresent()) {
             dueAt(now + IDLE_NANOS);
         }
+    }
+
+    private void planForWaiting(MemoryUsage.Waiting waiting, long now) {
+        isConfirmedDue = waiting.lowestVersion() > 0 && waiting.lowestVersion() <= confirmed;
+        if (isConfirmedDue) {
+            dueAt(now + BUSY_NANOS);
+        }
+        if (proposed == 0 && waiting.highestVersion() > confirmed) {
+            if (now - proposedNanos >= WAITING_NANOS) {
+                propose(waiting.highestVersion(), true, now);
+            } else {
+                dueAt(proposedNanos + WAITING_NANOS);
+            }
+        }
+    }
+
+    private void propose(long version, boolean isForWaiting, long now) {
+        proposed = version;
+        isProposedForWaiting = isForWaiting;
+        proposedNanos = now;
+        setToMembers(unsettled);
     }
 
     /** Returns as many of the named entries as the excess needs. Entries of other caches are no candidates. */
@@ -338,8 +402,13 @@ public final class MemoryTrimmer {
         }
 
         if (proposed != 0 && answer.version() == proposed && unsettled.remove(member) && unsettled.isEmpty()) {
-            horizon = proposed;
-            isHorizonDue = true;
+            confirmed = Math.max(confirmed, proposed);
+            if (isProposedForWaiting) {
+                isConfirmedDue = true;
+            } else {
+                horizon = proposed;
+                isHorizonDue = true;
+            }
             proposed = 0;
         }
         if (answer.round() == round && unanswered.remove(member)) {

@@ -525,11 +525,12 @@ public final class ReplicatedState {
 
     private Answer applyMemory(MemoryCommand command) {
         boolean isMoving = isMoving(Setting.EXTERNAL_MEMORY);
+        boolean isExact = level >= FeatureLevel.V4;
         boolean isSweep = command.operations().stream().anyMatch(MemoryOp.Sweep.class::isInstance);
         if (command.operations().isEmpty() && isMemoryUnused()) {
             memory.forgetUnused();
         } else if (command.operations().isEmpty()) {
-            memory.passed(stampMillis);
+            memory.passed(stampMillis, isExact);
         } else if (isMemoryUnused() || isMoving && isSweep) {
             return MEMORY_MOVED;
         } else {
@@ -538,6 +539,9 @@ public final class ReplicatedState {
         List<MemoryAnswer> results = new ArrayList<>(command.operations().size());
         for (MemoryOp operation : command.operations()) {
             results.add(memory.apply(operation));
+            if (isExact) {
+                memory.noteIfMoved(operation);
+            }
             if (level >= FeatureLevel.V2 && !isMoving) {
                 memory.freeIfDestroyed(
                         operation, view.isActive() && view.active().members().size() == 1);

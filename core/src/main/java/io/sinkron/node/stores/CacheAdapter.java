@@ -240,7 +240,8 @@ final class CacheAdapter implements Service {
                 if (one instanceof MemoryAnswer.Fenced fenced && stores.isExternal(PLACE)) {
                     stores.passEpoch(fenced.fence(), now);
                 }
-                cache.memory(operations[i], one, now);
+                ReplicatedState state = stores.state();
+                cache.memory(operations[i], isOutside ? state.memory().withForgottenMarks(one, state.stampMillis()) : one, now);
             }
         }
     }

@@ -160,7 +160,8 @@ public final class Stores {
                             ? new StoreRequest.Memory(
                                     of.operations(),
                                     clock.estimate(now),
-                                    !state().view().isActive())
+                                    !state().view().isActive(),
+ state().level())
                             : request,
                     asker);
         } else {
@@ -235,7 +236,7 @@ public final class Stores {
         if (step.horizon() == 0) {
             asker.answered(state().survey(step), now);
         } else {
-            proposer.submit(new ForgetDead(step.epoch(), step.horizon()), new Purpose.StoreCall(survey), 0, now)
+            proposer.submit(new ForgetDead(step), new Purpose.StoreCall(survey), 0, now)
                     .ifPresent(refusal -> asker.answered(refusal, now));
         }
     }
