@@ -189,6 +189,11 @@ final class CacheGeneration extends EntryLines {
                         mayRepeat(call, failure) ? configure(call) : CompletableFuture.failedFuture(failure));
     }
 
+    @Override
+    boolean isUnconfigured() {
+        return isRetentionDue;
+    }
+
     /** Returns the change that gives a descriptor this node's options, in the same generation. */
     private Change configured(CacheDescriptor present) {
         String wanted = retention.applyTo(present.format());

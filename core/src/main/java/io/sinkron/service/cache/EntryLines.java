@@ -36,6 +36,11 @@ abstract class EntryLines {
         return CompletableFuture.completedFuture(null);
     }
 
+    /** Whether the cluster may lack options that {@link #configure} gives it. */
+    boolean isUnconfigured() {
+        return false;
+    }
+
     /** Returns the generation that this node has read last; 0 for none. */
     abstract long lastKnown();
 

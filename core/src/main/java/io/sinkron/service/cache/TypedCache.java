@@ -1,6 +1,7 @@
 package io.sinkron.service.cache;
 
 import io.sinkron.BadRequestException;
+import io.sinkron.BadRequestException;
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.SinkronException;
@@ -11,6 +12,7 @@ import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CacheListener;
 import io.sinkron.cache.CacheLoader;
+import io.sinkron.cache.CacheMismatchException;
 import io.sinkron.cache.CacheStatistics;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.LineState;
@@ -26,6 +28,7 @@ import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.cache.CacheRequest.CacheRegion;
 import io.sinkron.machine.cache.CacheStats;
 import io.sinkron.runtime.Callbacks;
+import io.sinkron.runtime.Failures;
 import io.sinkron.runtime.Failures;
 import io.sinkron.service.Blocking;
 import io.sinkron.service.Calls;
@@ -54,6 +57,9 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
 
     /** How long the founding may take until it is left to the first call. */
     private static final Duration OPENING = Duration.ofMinutes(1);
+
+    /** The time between two attempts to give the cluster the options of an idle cache. */
+    private static final long CONFIGURE_NANOS = Duration.ofMillis(500).toNanos();
 
     private final CacheParts<K, V> parts;
     private final CacheReads<K, V> reads;
@@ -107,7 +113,28 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
         return parts.lines()
                 .declare(region)
                 .thenCompose(declared -> parts.generation().read(call))
-                .thenCompose(generation -> parts.generation().configure(call));
+                .thenCompose(generation -> parts.generation().configure(call))
+                .whenComplete((open, failure) -> configureLater(failure));
+    }
+
+    /**
+     * Gives the cluster the options that it hasn't taken, because it was unavailable or its feature level was too low. A
+     * write would do that too, but the entries of a cache that is only read would be evicted meanwhile.
+     *
+     * @param failure of the last attempt; null for none
+     */
+    private void configureLater(Throwable failure) {
+        Throwable cause = failure == null ? null : Failures.cause(failure);
+        boolean isRefused = cause instanceof CacheMismatchException || cause instanceof BadRequestException;
+        if (isClosed || isRefused || !parts.generation().isUnconfigured()) {
+            return;
+        }
+        var unused = parts.lines()
+                .pause(CONFIGURE_NANOS)
+                .thenCompose(over -> isClosed
+                        ? CompletableFuture.<Void>completedFuture(null)
+                        : parts.generation().configure(parts.lines().begin(OPENING)))
+                .whenComplete((done, next) -> configureLater(next));
     }
 
     @Override
