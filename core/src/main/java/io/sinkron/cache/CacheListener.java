@@ -1,9 +1,10 @@
 package io.sinkron.cache;
 
 /**
- * Receives the changes of a {@link CoherentCache} that any node makes: best effort, each at most once, those of one key
- * in the order of their versions. Don't rely on getting every change: an event may be lost with a message or a node,
- * and expiry and eviction cause no events. Runs on the cache's {@linkplain CacheConfig.Builder#executor executor},
+ * Receives the changes of a {@link CoherentCache} that any node makes: each at most once, and those of one key in the
+ * order of their versions. A listener that may have lost a change gets {@link CacheEvent.Missed}. An eviction from main
+ * memory is a change; expiry is none, and neither is a node dropping its own copy.
+ * Runs on the cache's {@linkplain CacheConfig.Builder#executor executor},
  * one event at a time; it may block there, and call the cache.
  *
  * @param <K> keys

@@ -430,7 +430,9 @@ public interface CoherentCache<K, V> extends AutoCloseable {
     CompletableFuture<Void> invalidateAllAsync(CallOptions options);
 
     /**
-     * Registers a listener of the changes that any node makes from about now on. It takes a moment until all nodes know of it.
+     * Registers a listener of the changes that any node makes from about now on. All nodes know of it after one
+     * message's trip. If that takes longer than 0.2 s and a node has written meanwhile, the listener gets
+     * {@link CacheEvent.Missed}.
      *
      * @param listener may block; one event at a time
      * @return ends the registration; {@link Subscription#lost} counts the events that the listener was too slow for

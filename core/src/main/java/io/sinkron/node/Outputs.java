@@ -91,7 +91,7 @@ public final class Outputs {
         } else if (effect instanceof CacheEffect.Invalidated line) {
             publish(new NodeEvent.LineInvalidated(line.key()));
         } else if (effect instanceof CacheEffect.Changed change) {
-            publish(new NodeEvent.KeyChanged(change.key(), change.version(), change.kind()));
+            publish(new NodeEvent.KeyChanged(change.key(), change.version(), change.kind(), change.evicted()));
         } else {
             throw new InvariantViolation("no rule for " + effect.getClass().getName());
         }

@@ -70,6 +70,8 @@ public final class CacheWire {
     private static final int CHANGED = 114;
     private static final int SETTLE = 115;
     private static final int SETTLED = 116;
+    private static final int NUMBERED_CHANGE = 117;
+    private static final int CHANGES_SENT = 118;
 
     private static final int MEMORY_COMMAND = 64;
     private static final int FORGET_DEAD = 65;
@@ -152,9 +154,15 @@ public final class CacheWire {
             head(out, SETTLE, m).varint(m.round()).varint(m.version()).list(m.candidates(), WireWriter::bytes);
         } else if (message instanceof CacheMessage.Settled m) {
             head(out, SETTLED, m).varint(m.round()).varint(m.version()).list(m.used(), WireWriter::bytes);
+        } else if (message instanceof CacheMessage.ChangesSent m) {
+            head(out, CHANGES_SENT, m).varint(m.generation()).varint(m.sequence()).varint(m.idleNanos());
         } else {
             Changed m = (Changed) message;
-            head(out, CHANGED, m).varint(m.version()).u8(m.kind().ordinal()).varint(m.generation());
+            boolean isNumbered = m.sequence() > 0;
+            head(out, isNumbered ? NUMBERED_CHANGE : CHANGED, m).varint(m.version()).u8(m.kind().ordinal()).varint(m.generation());
+            if (isNumbered) {
+                out.varint(m.sequence()).bool(m.evicted());
+            }
         }
     }
 
@@ -188,10 +196,20 @@ public final class CacheWire {
                 : new CacheMessage.Settled(epoch, round, version, keys);
     }
 
-    private static Changed readChanged(long epoch, Bytes key, WireReader in) throws MalformedMessageException {
+    private static Changed readChanged(int type, long epoch, Bytes key, WireReader in) throws MalformedMessageException {
         long version = natural(in, "version");
         ChangeKind kind = CHANGES[index(in, "kind", CHANGES.length)];
-        return new Changed(epoch, key, version, kind, natural(in, "generation"));
+        long generation = natural(in, "generation");
+        return type == CHANGED
+                ? new Changed(epoch, key, version, kind, generation)
+                : new Changed(epoch, key, version, kind, generation, in.varint("sequence", 1, Long.MAX_VALUE), in.bool());
+    }
+
+    private static CacheMessage readChangesSent(long epoch, Bytes key, WireReader in) throws MalformedMessageException {
+        if (!key.isEmpty()) {
+            throw in.malformed("the answer to an announcement has a key of " + key.size() + " bytes");
+        }
+        return new CacheMessage.ChangesSent(epoch, natural(in, "generation"), natural(in, "sequence"), natural(in, "idle time"));
     }
 
     private static void writeCopy(WireWriter out, AuditedCopy copy) {
@@ -216,7 +234,7 @@ public final class CacheWire {
 
     /** Reads the message of this type; the type byte has been read already. */
     public static CacheMessage read(int type, WireReader in) throws MalformedMessageException {
-        if (type < BUS_RD || type > SETTLED) {
+        if (type < BUS_RD || type > CHANGES_SENT) {
             throw in.malformed("no cache message has the type " + type);
         }
         long epoch = natural(in, "epoch");
@@ -242,7 +260,8 @@ public final class CacheWire {
             case AUDIT_REPLY -> new AuditReply(epoch, key, natural(in, "audit"), readCopy(in));
             case INTEREST -> readInterest(epoch, key, in);
             case SETTLE, SETTLED -> readSettle(type, epoch, key, in);
-            default -> readChanged(epoch, key, in);
+            case CHANGES_SENT -> readChangesSent(epoch, key, in);
+            default -> readChanged(type, epoch, key, in);
         };
     }
 

@@ -2,6 +2,7 @@ package io.sinkron.wire;
 
 import io.sinkron.Answer;
 import io.sinkron.Bytes;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cache.CacheConfig;
@@ -132,6 +133,9 @@ final class LoanWire {
         } else {
             LoanMessage.Notice m = (LoanMessage.Notice) message;
             out.u8(NOTICE).bytes(m.key()).varint(m.version()).u8(m.kind().ordinal());
+            if (out.knows(FeatureLevel.V4)) {
+                out.bool(m.evicted());
+            }
         }
     }
 
@@ -161,7 +165,7 @@ final class LoanWire {
                 Optional<Copy> copy = optional(in, same -> new Copy(key(in), natural(in), CacheWire.readValue(in)));
                 yield new LoanMessage.Answered(number, readAnswer(in, lent(copy)), copy, in.signed());
             }
-            case NOTICE -> new LoanMessage.Notice(in.bytes(), natural(in), constant(in, ChangeKind.values()));
+            case NOTICE -> new LoanMessage.Notice(in.bytes(), natural(in), constant(in, ChangeKind.values()), in.knows(FeatureLevel.V4) && in.bool());
             default -> throw in.malformed("no message of a client's cache has the type " + type);
         };
     }

@@ -81,7 +81,7 @@ public final class LoanSamples {
                 new LoanMessage.Lease(1, 2),
                 new LoanMessage.Recall(2, KEY),
                 new LoanMessage.Decide(1, 2, 3, Optional.of(new Present(VALUE, 4, 5)), 6, 7),
-                new LoanMessage.Notice(KEY, 5, ChangeKind.REMOVED),
+                new LoanMessage.Notice(KEY, 5, ChangeKind.REMOVED, true),
                 new LoanMessage.Answered(1, read, Optional.of(copy), 7)));
         Stream.of(
                         read,

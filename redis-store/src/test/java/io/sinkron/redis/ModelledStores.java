@@ -86,6 +86,7 @@ final class ModelledStores implements AutoCloseable {
         table.at(clock.millis());
         queues.raiseLevel(FeatureLevel.V3);
         stores.queueStore().featureLevel(FeatureLevel.V3);
+        memory.keepUntilHorizon();
         await(memory.belongsTo(1));
         execute(new MemoryOp.GetFenced(KEYS.get(0), EPOCH));
         upkeep(0, List.of(), false);
@@ -223,11 +224,11 @@ final class ModelledStores implements AutoCloseable {
 
     /** Does a step of the upkeep, and compares its answer with the model's. */
     void upkeep(long horizon, List<Bytes> spared, boolean onlyLoaded) throws Exception {
-        MemoryUpkeep step = new MemoryUpkeep(EPOCH, horizon, spared, CACHE, onlyLoaded, KEYS.size());
+        MemoryUpkeep step = new MemoryUpkeep(EPOCH, horizon, spared, CACHE, onlyLoaded, KEYS.size(), random.nextBoolean());
         Optional<MemoryUsage> usage = attempt(memory.upkeep(step));
         if (usage.isPresent()) {
             if (horizon > 0) {
-                table.apply(new MemoryTable.ForgetDead(EPOCH, horizon));
+                table.apply(new MemoryTable.ForgetDead(step));
             }
             assertEquals(summary(table.survey(step, 0, 0)), summary(usage.get()));
         }

@@ -181,7 +181,7 @@ class RedisEvictionTest {
             return memory.upkeep(new MemoryUpkeep(step.epoch(), 0, List.of(), "kept", false, step.limit()))
                     .thenCombine(
                             memory.upkeep(new MemoryUpkeep(
-                                    step.epoch(), step.horizon(), step.spared(), step.cache(), false, step.limit())),
+                                    step.epoch(), step.horizon(), step.spared(), step.cache(), false, step.limit(), step.keepsDead())),
                             (other, usage) -> new MemoryUsage(
                                     usage.caches(),
                                     usage.dead(),
@@ -216,6 +216,17 @@ class RedisEvictionTest {
             redis.command("HINCRBY", "sinkron:memory:expired", "total", "1");
             redis.command("HINCRBY", "sinkron:memory:expired", "epages", "1");
             await(() -> upkeep(SURVEY).expired().get(0).entries() == 699);
+        }
+    }
+
+    @Test
+    void aNodeLetsRedisForgetARemovedKeyOnceTheMembersHaveConfirmedIt() throws Exception {
+        try (Sinkron node = node()) {
+            node.cache().put(Bytes.utf8("key"), Bytes.utf8("value"));
+            node.cache().remove(Bytes.utf8("key"));
+            await(() -> redis.command("PTTL", "sinkron:mem:key").matches(":6[0-9]{5}\r\n"));
+            assertEquals(MemoryUsage.Waiting.NONE, upkeep(SURVEY).waiting());
+            assertEquals(":1\r\n", redis.command("HEXISTS", "sinkron:memory", "horizon"));
         }
     }
 

@@ -11,6 +11,8 @@ import io.sinkron.machine.cache.MemoryTable;
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
 import io.sinkron.spi.MemoryStore;
+import io.sinkron.spi.MemoryUpkeep;
+import io.sinkron.spi.MemoryUsage;
 import io.sinkron.spi.MemoryValue;
 import io.sinkron.spi.StoreException;
 import java.io.IOException;
@@ -128,6 +130,34 @@ class RedisMemoryStoreTest {
         assertTrue(ttl() > kept - 60_000, "a value that expired long ago by this clock is kept as long as a tombstone");
         put(value(5, false, 0));
         assertEquals(-1, ttl());
+    }
+
+    @Test
+    void aKeyThatIsKeptUntilTheHorizonGetsItsExpiryFromThat() throws Exception {
+        long kept = RedisOptions.DEFAULT.absentLifetime().toMillis();
+        read(KEY);
+        put(value(1, true, 0));
+        memory.keepUntilHorizon();
+        put(value(3, true, 0));
+        assertEquals(new MemoryUsage.Waiting(3, 3), confirm(2));
+        assertEquals(-1, ttl(), "a member may still have an older value");
+        assertEquals(MemoryUsage.Waiting.NONE, confirm(3));
+        assertTrue(ttl() > kept - 60_000 && ttl() <= kept, "a tombstone");
+
+        put(value(4, false, System.currentTimeMillis() + 50_000_000));
+        assertEquals(-1, ttl());
+        confirm(4);
+        assertTrue(ttl() > kept + 49_940_000 && ttl() <= kept + 50_001_000, "a value that expires");
+
+        put(value(5, true, 0));
+        put(value(6, false, 0));
+        assertEquals(MemoryUsage.Waiting.NONE, confirm(6));
+        assertEquals(-1, ttl(), "a value stays");
+    }
+
+    private MemoryUsage.Waiting confirm(long version) throws Exception {
+        return await(memory.upkeep(new MemoryUpkeep(1, version, List.of(), "", false, 0, true)))
+                .waiting();
     }
 
     /** Redis forgets by itself; its time is made to have passed by moving what the store has noted of it. */

@@ -46,11 +46,11 @@ public sealed interface CacheEffect {
     record Installed(long epoch) implements CacheEffect {}
 
     /**
-     * Reports that a key which this node listens to was written, here or elsewhere. Best effort; never twice, and in
-     * the order of the key's versions.
+     * Reports that a key which this node listens to was written, here or elsewhere. Never twice, and in the order of
+     * the key's versions.
      */
-    record Changed(Bytes key, long version, ChangeKind kind) implements CacheEffect {
-        /** In place of a version: the change can't be told in its order, and its listeners have missed it. */
+    record Changed(Bytes key, long version, ChangeKind kind, boolean evicted) implements CacheEffect {
+        /** In place of a version: the listeners of the key's cache have missed changes. */
         public static final long DROPPED = 0;
     }
 

@@ -121,12 +121,33 @@ public sealed interface CacheMessage extends Message {
     /**
      * Tells a listener that a key was written.
      *
-     * @param generation the receiver's announcement that the sender knew when it wrote
+     * @param generation the receiver's announcement that the sender knew while it owned the line
+     * @param sequence counts the sender's notifications to the receiver; 0 below feature level 4
+     * @param evicted whether the change is an eviction; false below feature level 4
      */
-    record Changed(long epoch, Bytes key, long version, ChangeKind kind, long generation) implements CacheMessage {
+    record Changed(long epoch, Bytes key, long version, ChangeKind kind, long generation, long sequence, boolean evicted) implements CacheMessage {
         /** Rejects a missing kind. */
         public Changed {
             Objects.requireNonNull(kind, "kind");
+        }
+
+        /** Creates a notification of the feature levels up to 3. */
+        public Changed(long epoch, Bytes key, long version, ChangeKind kind, long generation) {
+            this(epoch, key, version, kind, generation, 0, false);
+        }
+    }
+
+    /**
+     * Answers an {@link Interest}: see {@link ChangeGaps}. From feature level 4 on.
+     *
+     * @param generation the receiver's newest announcement that the sender knows
+     * @param sequence that of the sender's last {@link Changed} to the receiver
+     * @param idleNanos the time since the sender's last write; {@link Long#MAX_VALUE} if there was none
+     */
+    record ChangesSent(long epoch, long generation, long sequence, long idleNanos) implements CacheMessage {
+        @Override
+        public Bytes key() {
+            return Bytes.EMPTY;
         }
     }
 

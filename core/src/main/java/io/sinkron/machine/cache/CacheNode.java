@@ -203,6 +203,8 @@ public final class CacheNode {
             settle(from, m);
         } else if (message instanceof CacheMessage.Settled m) {
             context.outbox.add(new CacheEffect.SettledAt(from, m));
+        } else if (message instanceof CacheMessage.ChangesSent m) {
+            changes.confirmed(from, m);
         } else if (message instanceof Changed m) {
             changes.received(from, m);
         } else {

@@ -6,9 +6,11 @@ import io.sinkron.Refusal;
 import io.sinkron.cache.CacheEvent.ChangeKind;
 import io.sinkron.cluster.Member;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.common.Timers;
 import io.sinkron.common.XxHash64;
 import io.sinkron.machine.cache.CacheMessage.Changed;
+import io.sinkron.machine.cache.CacheMessage.ChangesSent;
 import io.sinkron.machine.cache.CacheMessage.Interest;
 import io.sinkron.machine.cache.Line.Unannounced;
 import io.sinkron.machine.cache.Line.Work;
@@ -25,23 +27,21 @@ import java.util.TreeSet;
 /**
  * The listeners of caches' changes, and their notification. A listening node announces its interest to every member,
  * itself included, repeatedly. A node that has written a key notifies the listeners when the write is safe: backed up,
- * or in main memory. Best effort: a notification may be lost, several changes of one key may be combined, and those of
- * a failed node may never come. But none comes twice, and those of one key come in the order of their versions.
+ * or in main memory. Several changes of one key may be combined. None comes twice, and those of one key come in the
+ * order of their versions. {@link ChangeGaps} finds the notifications that were lost.
  *
- * <p>To keep that order, a listener stores the last reported version of each key in a bounded table. When the table is
- * full it is emptied, and the node announces a higher <em>generation</em>. A writer's notification carries the
- * generation that the writer knew <em>when it wrote</em>. Notifications with a generation from before the table was
- * last emptied are reported as dropped. So every accepted notification belongs to a write after the writer had heard of the new
- * generation. That write came after all changes that were reported before, and has a higher version. Machine only.
+ * <p>To keep that order, a listener stores the last reported version of recent keys ({@link ToldVersions}). Each time it
+ * begins a new table, it announces a higher <em>generation</em>. A notification carries the generation that its writer
+ * knew while it owned the line. So a notification with the generation of a table is newer than all that were reported
+ * before that table began. Only a notification from before both tables, for a key in neither, can't be put in order. It
+ * is reported as missed. Machine only.
  */
 final class Changes {
-    /** The most keys whose last reported version is stored. */
-    static final int MAX_KEYS = 65_536;
     /** The longest interval between repeated announcements; at first they are more frequent. */
     static final long MAX_PAUSE_NANOS = 5_000_000_000L;
 
     private final Context context;
-    private final int maxKeys;
+    private final ChangeGaps gaps;
 
     /** The caches that this node listens to, for itself or for its clients. */
     private final SortedSet<String> listening = new TreeSet<>();
@@ -50,10 +50,12 @@ final class Changes {
     private Set<String> ofClients = Set.of();
     /** The number of this node's last announcement, 0 if it never listened. */
     private long generation;
-    /** The lowest valid generation; writes under an earlier one are dropped. */
+    /** The generation with which the old table of versions began. */
     private long validFrom;
+    /** The generation with which the young table began. */
+    private long youngFrom;
     /** The last reported version, by the key's hash. A collision of two keys can only suppress notifications. */
-    private final Map<Long, Long> told = new HashMap<>();
+    private final ToldVersions told;
 
     private Timers.Timer<Runnable> announcing;
     private long pause;
@@ -63,19 +65,44 @@ final class Changes {
     /** The number of announcements heard. Writes record it, to be compared with the listeners. */
     private long heard;
 
-    /** @param regions for each cache, the first of the announcements that have named it without a break */
-    private record Listener(long incarnation, Heard last, Map<String, Heard> regions) {}
+    /** Whether this node has written a key since it began to number notifications, and when it last did. */
+    private boolean hasWritten;
+
+    private long writtenNanos;
+
+    private static final class Listener {
+        final long incarnation;
+        Heard last;
+        Heard previous;
+
+        /** For each cache, the first of the announcements that have named it without a break. */
+        Map<String, Heard> regions = Map.of();
+
+        /** The number of the last notification. */
+        long sequence;
+
+        Listener(long incarnation, Heard first) {
+            this.incarnation = incarnation;
+            this.last = first;
+            this.sequence = first.since() * ChangeGaps.STREAM;
+        }
+    }
 
     /** An announcement, with the value of {@link #heard} after it. */
     private record Heard(long generation, long since) {}
 
     Changes(Context context) {
-        this(context, MAX_KEYS);
+        this(context, ToldVersions.KEYS);
     }
 
     Changes(Context context, int maxKeys) {
         this.context = context;
-        this.maxKeys = maxKeys;
+        this.told = new ToldVersions(maxKeys);
+        this.gaps = new ChangeGaps(context, this::missed);
+    }
+
+    private boolean isNumbering() {
+        return context.level >= FeatureLevel.V4;
     }
 
     /** Subscribes this node to exactly these caches. */
@@ -104,6 +131,9 @@ final class Changes {
         if (all.size() > Interest.MAX_REGIONS) {
             return false;
         }
+        if (isNumbering() && !listening.containsAll(all)) {
+            gaps.await(generation + 1, false);
+        }
         own = forItself;
         ofClients = forClients;
         listening.clear();
@@ -124,6 +154,9 @@ final class Changes {
 
     /** Announces this node's interest to the members of a new active view. */
     void viewActive() {
+        if (isNumbering() && !listening.isEmpty()) {
+            gaps.await(generation, true);
+        }
         if (generation > 0) {
             pause = CacheOptions.RETRY_NANOS;
             announce();
@@ -155,21 +188,37 @@ final class Changes {
     void viewInstalled() {
         listeners
                 .entrySet()
-                .removeIf(e -> !context.view.has(e.getKey(), e.getValue().incarnation()));
+                .removeIf(e -> !context.view.has(e.getKey(), e.getValue().incarnation));
+        gaps.viewInstalled();
     }
 
     /** Takes a member's announcement. */
     void announced(NodeId from, Interest interest) {
-        Listener known = listeners.get(from);
-        if (known == null || known.last().generation() < interest.generation()) {
-            long incarnation = context.view.member(from).orElseThrow().incarnation();
+        Listener listener = listeners.get(from);
+        if (listener == null || listener.last.generation() < interest.generation()) {
             Heard last = new Heard(interest.generation(), ++heard);
+            if (listener == null) {
+                listener = new Listener(context.view.member(from).orElseThrow().incarnation(), last);
+                listeners.put(from, listener);
+            }
             Map<String, Heard> regions = new HashMap<>();
             for (String region : interest.regions()) {
-                regions.put(region, known == null ? last : known.regions().getOrDefault(region, last));
+                regions.put(region, listener.regions.getOrDefault(region, last));
             }
-            listeners.put(from, new Listener(incarnation, last, regions));
+            listener.regions = regions;
+            listener.previous = listener.last;
+            listener.last = last;
         }
+        if (isNumbering()) {
+            long idleNanos = hasWritten ? context.now - writtenNanos : Long.MAX_VALUE;
+            context.outbox.send(
+                    from, new ChangesSent(context.epoch(), listener.last.generation(), listener.sequence, idleNanos));
+        }
+    }
+
+    /** Takes a member's answer to an announcement. */
+    void confirmed(NodeId from, ChangesSent answer) {
+        gaps.confirmed(from, answer);
     }
 
     /**
@@ -177,9 +226,17 @@ final class Changes {
      * unreported.
      */
     void written(Line line, Work work) {
-        if (work.unannounced == null && !listeners.isEmpty()) {
+        if (isNumbering()) {
+            hasWritten = true;
+            writtenNanos = context.now;
+        }
+        Unannounced earlier = work.unannounced;
+        if (earlier != null) {
+            boolean isEvicted = line.value.isEvicted() || (line.value.deleted() && earlier.isEvicted());
+            work.unannounced = new Unannounced(earlier.wasPresent(), earlier.version(), heard, isEvicted);
+        } else if (!listeners.isEmpty()) {
             boolean wasPresent = WriteRules.isPresent(line.value, context.clusterMillis());
-            work.unannounced = new Unannounced(wasPresent, line.value.version(), heard);
+            work.unannounced = new Unannounced(wasPresent, line.value.version(), heard, false);
         }
     }
 
@@ -192,47 +249,76 @@ final class Changes {
             return;
         }
         boolean isPresent = !value.deleted();
-        work.unannounced = value.version() == line.value.version()
+        boolean isNewest = value.version() == line.value.version();
+        work.unannounced = isNewest
                 ? null
-                : new Unannounced(isPresent, value.version(), unannounced.heard());
-        if (unannounced.wasPresent() || isPresent) {
-            ChangeKind kind = isPresent ? ChangeKind.UPDATED : ChangeKind.REMOVED;
-            tell(line.key, value.version(), unannounced.wasPresent() ? kind : ChangeKind.CREATED, unannounced.heard());
+                : new Unannounced(isPresent, value.version(), unannounced.heard(), unannounced.isEvicted());
+        if ((unannounced.wasPresent() || isPresent) && !keepsGeneration(line.key, value, unannounced.version())) {
+            ChangeKind kind =
+                    !isPresent ? ChangeKind.REMOVED : unannounced.wasPresent() ? ChangeKind.UPDATED : ChangeKind.CREATED;
+            boolean isEvicted = !isPresent && (value.isEvicted() || (isNewest && unannounced.isEvicted()));
+            // No other node has written a line that is still readable here.
+            long heardAsOwner = line.state.isReadable() ? heard : unannounced.heard();
+            tell(new CacheEffect.Changed(line.key, value.version(), kind, isEvicted), unannounced.heard(), heardAsOwner);
         }
     }
 
-    private void tell(Bytes key, long version, ChangeKind kind, long heardThen) {
-        String region = CacheKeys.region(key);
+    /** Whether this is a descriptor that has only got other options since that version. Its cache wasn't emptied. */
+    private static boolean keepsGeneration(Bytes key, MemoryValue value, long version) {
+        long generation = CacheKeys.isGenerationKey(key) ? CacheDescriptor.generationOf(value.value()) : 0;
+        return generation > 0 && generation <= version;
+    }
+
+    private void tell(CacheEffect.Changed change, long heardAtWrite, long heardAsOwner) {
+        String region = CacheKeys.region(change.key());
         listeners.forEach((to, listener) -> {
-            Heard first = listener.regions().get(region);
-            if (first != null && heardThen >= first.since()) {
-                Heard then = heardThen >= listener.last().since() ? listener.last() : first;
-                context.outbox.send(to, new Changed(context.epoch(), key, version, kind, then.generation()));
+            Heard first = listener.regions.get(region);
+            if (first != null && heardAtWrite >= first.since()) {
+                Heard known = heardAsOwner >= listener.last.since()
+                        ? listener.last
+                        : heardAsOwner >= listener.previous.since() ? listener.previous : first;
+                context.outbox.send(
+                        to,
+                        new Changed(
+                                context.epoch(),
+                                change.key(),
+                                change.version(),
+                                change.kind(),
+                                known.generation(),
+                                isNumbering() ? ++listener.sequence : 0,
+                                isNumbering() && change.evicted()));
             }
         });
     }
 
     /** Takes a member's notification that it has written a key. */
     void received(NodeId from, Changed change) {
+        if (change.sequence() > 0) {
+            gaps.arrived(from, change.sequence());
+        }
         if (!listening.contains(CacheKeys.region(change.key()))) {
             context.outbox.send(from, interest());
             return;
         }
-        if (change.generation() < validFrom) {
-            context.outbox.changed(change.key(), CacheEffect.Changed.DROPPED, change.kind());
-            return;
-        }
         long hash = XxHash64.hash(change.key().array(), 0);
-        Long last = told.get(hash);
-        if (last != null && last >= change.version()) {
-            return;
+        long last = told.get(hash);
+        if (last == 0 && change.generation() < validFrom) {
+            context.outbox.changed(change.key(), CacheEffect.Changed.DROPPED, change.kind(), false);
+        } else if (last < change.version()) {
+            if (told.put(hash, change.version())) {
+                announceAgain();
+                validFrom = youngFrom;
+                youngFrom = generation;
+            }
+            context.outbox.changed(change.key(), change.version(), change.kind(), change.evicted());
         }
-        if (last == null && told.size() >= maxKeys) {
-            told.clear();
-            announceAgain();
-            validFrom = generation;
+    }
+
+    /** Tells the listeners of all caches of a gap, because a lost notification doesn't say which cache it was for. */
+    private void missed() {
+        for (String region : listening) {
+            Bytes anyKey = CacheKeys.named(Bytes.utf8(region), 1, Bytes.EMPTY);
+            context.outbox.changed(anyKey, CacheEffect.Changed.DROPPED, ChangeKind.UPDATED, false);
         }
-        told.put(hash, change.version());
-        context.outbox.changed(change.key(), change.version(), change.kind());
     }
 }

@@ -130,14 +130,14 @@ public final class ClientCache {
     private void changed(Notice notice) {
         long hash = XxHash64.hash(notice.key().array(), 0);
         if (notice.version() == CacheEffect.Changed.DROPPED) {
-            context.outbox.changed(notice.key(), notice.version(), notice.kind());
+            context.outbox.changed(notice.key(), notice.version(), notice.kind(), notice.evicted());
         } else if (told.getOrDefault(hash, 0L) < notice.version()) {
             told.remove(hash);
             told.put(hash, notice.version());
             if (told.size() > MAX_TOLD) {
                 told.remove(told.keySet().iterator().next());
             }
-            context.outbox.changed(notice.key(), notice.version(), notice.kind());
+            context.outbox.changed(notice.key(), notice.version(), notice.kind(), notice.evicted());
         }
     }
 

@@ -181,8 +181,8 @@ final class Context {
             effects.add(new CacheEffect.Installed(epoch));
         }
 
-        void changed(Bytes key, long version, ChangeKind kind) {
-            effects.add(new CacheEffect.Changed(key, version, kind));
+        void changed(Bytes key, long version, ChangeKind kind, boolean evicted) {
+            effects.add(new CacheEffect.Changed(key, version, kind, evicted));
         }
 
         void invalidated(Bytes key) {

@@ -239,9 +239,10 @@ final class Line extends Link<Line> {
      *
      * @param wasPresent whether there was a value at the last report
      * @param version the last version that was reported, or needn't be
-     * @param heard how many announcements were known at the first unreported write
+     * @param heard how many announcements were known at the last write
+     * @param isEvicted whether an eviction has removed the key's last value, and a claim has replaced its tombstone
      */
-    record Unannounced(boolean wasPresent, long version, long heard) {}
+    record Unannounced(boolean wasPresent, long version, long heard, boolean isEvicted) {}
 
     /**
      * The states of a line at a cache controller. Named as in Sorin, Hill and Wood, "A Primer on Memory Consistency and

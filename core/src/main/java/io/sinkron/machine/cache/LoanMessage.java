@@ -109,7 +109,7 @@ public sealed interface LoanMessage extends Message {
     record Answered(long number, Answer answer, Optional<Copy> copy, long clusterMillis) implements FromMember {}
 
     /** Reports a change of a cache that the client listens to. */
-    record Notice(Bytes key, long version, ChangeKind kind) implements FromMember {}
+    record Notice(Bytes key, long version, ChangeKind kind, boolean evicted) implements FromMember {}
 
     /**
      * A lent line.

@@ -64,7 +64,7 @@ final class CacheListeners<K> implements ChangeFeed.Sink {
             return;
         }
         offer(() -> new CacheEvent.Changed<>(
-                parts.format().keyOf(CacheKeys.visible(line)), change.version(), change.kind()));
+                parts.format().keyOf(CacheKeys.visible(line)), change.version(), change.kind(), change.evicted()));
     }
 
     private void offer(Supplier<CacheEvent<K>> event) {

@@ -1,5 +1,6 @@
 package io.sinkron.machine.cache;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
@@ -10,18 +11,21 @@ import io.sinkron.machine.cache.CacheMessage.Changed;
 import io.sinkron.machine.cache.CacheMessage.Interest;
 import io.sinkron.machine.cache.Line.Work;
 import io.sinkron.spi.MemoryValue;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.statistics.Statistics;
 
 /**
- * Two writers and one listener that remembers two keys. The listener must receive the changes of each key in order and
+ * Two writers and one listener whose tables have one key each. The listener must receive the changes of each key in order and
  * without duplicates, for any behaviour of the network and any time at which a write becomes safe.
  */
 class ChangesProperties {
@@ -36,11 +40,15 @@ class ChangesProperties {
         final Changes changes;
 
         Node(NodeId id) {
+            this(id, 1);
+        }
+
+        Node(NodeId id, int maxKeys) {
             this.id = id;
             this.context = new Context(CacheOptions.DEFAULT, id, () -> 0L);
             context.view = VIEW;
             context.placement = Replica.FixedPlacement.of(VIEW, LISTENER);
-            this.changes = new Changes(context, 2);
+            this.changes = new Changes(context, maxKeys);
         }
     }
 
@@ -57,6 +65,44 @@ class ChangesProperties {
         }
         Statistics.label("told of more than 20 writes").collect(network.told > 20);
         Statistics.label("emptied the table").collect(network.isEmptied());
+    }
+
+    /** Thousands of notifications are on their way whenever the listener begins a new table. */
+    @Example
+    void aHealthyListenerGetsEveryChangeOfAnEndlessStreamOfKeys() {
+        Node listener = new Node(LISTENER, ToldVersions.KEYS);
+        Node writer = new Node(WRITERS.get(0));
+        Deque<CacheEffect> way = new ArrayDeque<>();
+        MemoryValue value = new MemoryValue(1, false, Bytes.EMPTY, 0, List.of());
+        int keys = 4 * ToldVersions.KEYS;
+        int told = 0;
+        listener.changes.listen(1, Set.of(""));
+        for (int key = 0; key < keys || !way.isEmpty(); key++) {
+            for (CacheEffect effect : listener.context.outbox.drain()) {
+                if (effect instanceof CacheEffect.Send send && send.to().equals(writer.id)) {
+                    writer.changes.announced(LISTENER, (Interest) send.message());
+                }
+            }
+            if (key < keys) {
+                Line line = new Line(Bytes.utf8("k" + key));
+                line.value = MemoryValue.ABSENT;
+                writer.changes.written(line, line.work());
+                line.value = value;
+                writer.changes.safe(line, line.work(), value);
+                way.addAll(writer.context.outbox.drain());
+            }
+            if (way.size() > 10_000 || key >= keys) {
+                listener.changes.received(writer.id, (Changed) ((CacheEffect.Send) way.remove()).message());
+                for (CacheEffect effect : listener.context.outbox.drain()) {
+                    if (effect instanceof CacheEffect.Changed change) {
+                        told += change.version() == value.version() ? 1 : 0;
+                    } else {
+                        listener.context.outbox.add(effect);
+                    }
+                }
+            }
+        }
+        assertEquals(keys, told);
     }
 
     /** Each message is in transit until it is delivered, possibly repeatedly, or lost. */

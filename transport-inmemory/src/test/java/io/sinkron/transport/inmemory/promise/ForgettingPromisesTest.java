@@ -2,7 +2,7 @@ package io.sinkron.transport.inmemory.promise;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
@@ -111,7 +111,7 @@ class ForgettingPromisesTest {
                 open(member, CacheConfig.builder("pages").maxStoredBytes(25_000));
         CoherentCache<String, String> atClient = open(client, CacheConfig.builder("pages"));
         AtomicInteger runs = new AtomicInteger();
-        CompletableFuture<?> write = three.begin(
+        CompletableFuture<Throwable> write = three.begin(
                 client,
                 () -> atClient.computeAsync(
                                 "key",
@@ -123,6 +123,7 @@ class ForgettingPromisesTest {
                                 },
                                 PutOptions.DEFAULT,
                                 CallOptions.DEFAULT.within(Duration.ofSeconds(25)))
+.handle((entry, failure) -> failure)
                         .get());
         three.pass(Duration.ofMillis(1_500));
         assertEquals(1, use(member, "pages").entries(), "the write was made");
@@ -132,7 +133,7 @@ class ForgettingPromisesTest {
         assertEquals(Optional.empty(), three.call(member, () -> atMember.get("key")), "the entry was evicted");
 
         three.heal();
-        assertThrows(IndeterminateException.class, () -> three.await(write));
+        assertInstanceOf(IndeterminateException.class, three.await(write));
         assertEquals(Optional.empty(), three.call(member, () -> atMember.get("key")));
         assertEquals(1, runs.get());
     }

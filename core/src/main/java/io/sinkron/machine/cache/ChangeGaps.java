@@ -1,0 +1,146 @@
+package io.sinkron.machine.cache;
+
+import io.sinkron.NodeId;
+import io.sinkron.cluster.Member;
+import io.sinkron.machine.cache.CacheMessage.ChangesSent;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeSet;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Finds out that a listening node has missed changes, from feature level 4 on. There are two ways to miss one:
+ *
+ * <ul>
+ * <li><b>Its notification is lost.</b> Each writer numbers its notifications to a node, and answers each of that node's
+ *   announcements with the last number. A number that is still missing after a second is a gap.
+ * <li><b>The writer didn't know of the listener.</b> That is a gap if the writer has written before it confirmed the
+ *   announcement, and the confirmation took longer than an undisturbed round trip may.
+ * </ul>
+ *
+ * Machine only.
+ */
+@NullMarked
+final class ChangeGaps {
+    /** The numbers of one writer begin at a multiple of this. Another multiple follows if it has forgotten the listener. */
+    static final long STREAM = 1L << 32;
+
+    /** How long a notification may be overtaken by later ones. */
+    private static final long PATIENCE_NANOS = 1_000_000_000L;
+
+    /** The most numbers of one writer that are kept beyond a missing one. */
+    private static final int MAX_AHEAD = 1_024;
+
+    private final Context context;
+    private final Runnable missed;
+    private final Map<NodeId, Writer> writers = new HashMap<>();
+
+    private static final class Writer {
+        final long incarnation;
+
+        /** Every number up to this one has arrived or was reported as missed; 0 before the first. */
+        long through;
+
+        final TreeSet<Long> ahead = new TreeSet<>();
+        long highest;
+        boolean isWatched;
+
+        /** The announcement that the writer has yet to confirm, and since when it is awaited; 0 for none. */
+        long awaited;
+
+        long awaitedNanos;
+
+        Writer(long incarnation) {
+            this.incarnation = incarnation;
+        }
+    }
+
+    /** @param missed is run for each gap */
+    ChangeGaps(Context context, Runnable missed) {
+        this.context = context;
+        this.missed = missed;
+    }
+
+    private Writer writer(NodeId id) {
+        return writers.computeIfAbsent(
+                id, first -> new Writer(context.view.member(id).orElseThrow().incarnation()));
+    }
+
+    /**
+     * Expects the members to confirm an announcement.
+     *
+     * @param onlyNew whether members that have confirmed an earlier one are left out
+     */
+    void await(long generation, boolean onlyNew) {
+        for (Member member : context.view.members()) {
+            if (!onlyNew || !writers.containsKey(member.id())) {
+                Writer writer = writer(member.id());
+                writer.awaitedNanos = writer.awaited == 0 ? context.now : writer.awaitedNanos;
+                writer.awaited = generation;
+            }
+        }
+    }
+
+    /** Forgets the writers that have left or restarted. The change of the members is a gap by itself. */
+    void viewInstalled() {
+        writers.entrySet().removeIf(known -> !context.view.has(known.getKey(), known.getValue().incarnation));
+    }
+
+    /** Takes a writer's answer to an announcement. */
+    void confirmed(NodeId from, ChangesSent answer) {
+        Writer writer = writer(from);
+        if (writer.awaited != 0 && answer.generation() >= writer.awaited) {
+            writer.awaited = 0;
+            long waitedNanos = context.now - writer.awaitedNanos;
+            if (waitedNanos >= CacheOptions.RETRY_NANOS && answer.idleNanos() <= waitedNanos) {
+                missed.run();
+            }
+        }
+        sent(writer, answer.sequence());
+        watch(writer);
+    }
+
+    /** Takes the number of a notification that has arrived. */
+    void arrived(NodeId from, long sequence) {
+        Writer writer = writer(from);
+        sent(writer, sequence);
+        if (sequence == writer.through + 1) {
+            advance(writer, sequence);
+        } else if (sequence > writer.through && writer.ahead.add(sequence) && writer.ahead.size() > MAX_AHEAD) {
+            giveUp(writer, writer.highest);
+        }
+        watch(writer);
+    }
+
+    private static void sent(Writer writer, long sequence) {
+        writer.through = writer.through == 0 ? sequence / STREAM * STREAM : writer.through;
+        writer.highest = Math.max(writer.highest, sequence);
+    }
+
+    private static void advance(Writer writer, long sequence) {
+        writer.through = sequence;
+        while (!writer.ahead.isEmpty() && writer.ahead.first() <= writer.through + 1) {
+            writer.through = Math.max(writer.through, writer.ahead.first());
+            writer.ahead.pollFirst();
+        }
+    }
+
+    private void giveUp(Writer writer, long sequence) {
+        if (writer.through < sequence) {
+            advance(writer, sequence);
+            missed.run();
+        }
+    }
+
+    private void watch(Writer writer) {
+        long expected = writer.highest;
+        if (!writer.isWatched && writer.through < expected) {
+            writer.isWatched = true;
+            context.timers.schedule(context.now + PATIENCE_NANOS, () -> {
+                writer.isWatched = false;
+                giveUp(writer, expected);
+                watch(writer);
+            });
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package io.sinkron.machine.cache;
+
+import java.util.Arrays;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The versions that a listening node has last reported, by the hashes of their keys. There are two tables. New versions
+ * go into the young one. When that is full, it becomes the old one, and the contents of the old one are forgotten. So
+ * the most recent {@value #KEYS} keys are always known. Each table takes 1 MiB from its first use on. Machine only.
+ */
+@NullMarked
+final class ToldVersions {
+    /** The keys of one table. */
+    static final int KEYS = 32_768;
+
+    private final int maxKeys;
+
+    /** Open addressing, at most half full. A slot is a hash and a version; version 0 marks a free slot. */
+    private long[] young = {};
+
+    private long[] old = {};
+    private int youngKeys;
+
+    ToldVersions(int maxKeys) {
+        this.maxKeys = maxKeys;
+    }
+
+    /** Returns the last version of a key; 0 if it is unknown. */
+    long get(long hash) {
+        long version = young.length == 0 ? 0 : young[slot(young, hash) + 1];
+        return version != 0 || old.length == 0 ? version : old[slot(old, hash) + 1];
+    }
+
+    /** Stores a version from 1 on. Returns whether the old table was forgotten to make room for it. */
+    boolean put(long hash, long version) {
+        boolean isFull = youngKeys == maxKeys && young[slot(young, hash) + 1] == 0;
+        if (isFull) {
+            long[] forgotten = old;
+            Arrays.fill(forgotten, 0);
+            old = young;
+            young = forgotten;
+            youngKeys = 0;
+        }
+        if (young.length == 0) {
+            young = new long[4 * maxKeys];
+        }
+        int slot = slot(young, hash);
+        youngKeys += young[slot + 1] == 0 ? 1 : 0;
+        young[slot] = hash;
+        young[slot + 1] = version;
+        return isFull;
+    }
+
+    private static int slot(long[] table, long hash) {
+        int slot = 2 * Math.floorMod(hash, table.length / 2);
+        while (table[slot + 1] != 0 && table[slot] != hash) {
+            slot = (slot + 2) % table.length;
+        }
+        return slot;
+    }
+}
