@@ -22,7 +22,8 @@ import org.jspecify.annotations.NullMarked;
  *     to it when that time is over: see {@link MemoryStore#keepUntilHorizon}
  */
 @NullMarked
-public record MemoryUpkeep(long epoch, long horizon, List<Bytes> spared, String cache, boolean onlyLoaded, int limit, boolean keepsDead) {
+public record MemoryUpkeep(
+        long epoch, long horizon, List<Bytes> spared, String cache, boolean onlyLoaded, int limit, boolean keepsDead) {
     /**
      * Makes an immutable copy.
      *

@@ -19,7 +19,13 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record MemoryUsage(
-        List<CacheUse> caches, Dead dead, List<Entry> oldest, long usedBytes, long maxBytes, List<Expired> expired, Waiting waiting)
+        List<CacheUse> caches,
+        Dead dead,
+        List<Entry> oldest,
+        long usedBytes,
+        long maxBytes,
+        List<Expired> expired,
+        Waiting waiting)
         implements Answer {
     /** The usage of a store that counts nothing. Nothing is evicted from such a store. */
     public static final MemoryUsage UNKNOWN = new MemoryUsage(List.of(), Dead.NONE, List.of(), 0, Long.MAX_VALUE);

@@ -155,11 +155,17 @@ public final class CacheWire {
         } else if (message instanceof CacheMessage.Settled m) {
             head(out, SETTLED, m).varint(m.round()).varint(m.version()).list(m.used(), WireWriter::bytes);
         } else if (message instanceof CacheMessage.ChangesSent m) {
-            head(out, CHANGES_SENT, m).varint(m.generation()).varint(m.sequence()).varint(m.idleNanos());
+            head(out, CHANGES_SENT, m)
+                    .varint(m.generation())
+                    .varint(m.sequence())
+                    .varint(m.idleNanos());
         } else {
             Changed m = (Changed) message;
             boolean isNumbered = m.sequence() > 0;
-            head(out, isNumbered ? NUMBERED_CHANGE : CHANGED, m).varint(m.version()).u8(m.kind().ordinal()).varint(m.generation());
+            head(out, isNumbered ? NUMBERED_CHANGE : CHANGED, m)
+                    .varint(m.version())
+                    .u8(m.kind().ordinal())
+                    .varint(m.generation());
             if (isNumbered) {
                 out.varint(m.sequence()).bool(m.evicted());
             }
@@ -196,20 +202,23 @@ public final class CacheWire {
                 : new CacheMessage.Settled(epoch, round, version, keys);
     }
 
-    private static Changed readChanged(int type, long epoch, Bytes key, WireReader in) throws MalformedMessageException {
+    private static Changed readChanged(int type, long epoch, Bytes key, WireReader in)
+            throws MalformedMessageException {
         long version = natural(in, "version");
         ChangeKind kind = CHANGES[index(in, "kind", CHANGES.length)];
         long generation = natural(in, "generation");
         return type == CHANGED
                 ? new Changed(epoch, key, version, kind, generation)
-                : new Changed(epoch, key, version, kind, generation, in.varint("sequence", 1, Long.MAX_VALUE), in.bool());
+                : new Changed(
+                        epoch, key, version, kind, generation, in.varint("sequence", 1, Long.MAX_VALUE), in.bool());
     }
 
     private static CacheMessage readChangesSent(long epoch, Bytes key, WireReader in) throws MalformedMessageException {
         if (!key.isEmpty()) {
             throw in.malformed("the answer to an announcement has a key of " + key.size() + " bytes");
         }
-        return new CacheMessage.ChangesSent(epoch, natural(in, "generation"), natural(in, "sequence"), natural(in, "idle time"));
+        return new CacheMessage.ChangesSent(
+                epoch, natural(in, "generation"), natural(in, "sequence"), natural(in, "idle time"));
     }
 
     private static void writeCopy(WireWriter out, AuditedCopy copy) {
@@ -346,7 +355,9 @@ public final class CacheWire {
 
     /** Writes the type and the command. */
     public static void writeCommand(WireWriter out, MemoryTable.ForgetDead command) {
-        out.u8(command.keepsDead() ? RAISE_HORIZON : FORGET_DEAD).varint(command.epoch()).varint(command.horizon());
+        out.u8(command.keepsDead() ? RAISE_HORIZON : FORGET_DEAD)
+                .varint(command.epoch())
+                .varint(command.horizon());
     }
 
     /** Reads the command of this type; the type byte has been read already. */

@@ -2,13 +2,13 @@ package io.sinkron.wire;
 
 import io.sinkron.Answer;
 import io.sinkron.Bytes;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheEvent.ChangeKind;
 import io.sinkron.cache.Durability;
 import io.sinkron.cache.LineState;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cache.CacheAnswer;
 import io.sinkron.machine.cache.CacheAnswer.Updated;
 import io.sinkron.machine.cache.CacheMessage.Interest;
@@ -165,7 +165,12 @@ final class LoanWire {
                 Optional<Copy> copy = optional(in, same -> new Copy(key(in), natural(in), CacheWire.readValue(in)));
                 yield new LoanMessage.Answered(number, readAnswer(in, lent(copy)), copy, in.signed());
             }
-            case NOTICE -> new LoanMessage.Notice(in.bytes(), natural(in), constant(in, ChangeKind.values()), in.knows(FeatureLevel.V4) && in.bool());
+            case NOTICE ->
+                new LoanMessage.Notice(
+                        in.bytes(),
+                        natural(in),
+                        constant(in, ChangeKind.values()),
+                        in.knows(FeatureLevel.V4) && in.bool());
             default -> throw in.malformed("no message of a client's cache has the type " + type);
         };
     }

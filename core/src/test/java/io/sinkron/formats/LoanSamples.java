@@ -70,6 +70,7 @@ public final class LoanSamples {
                         new Change.NextGeneration("format"),
                         new Change.TakeBack(5, -6, true))
                 .forEach(change -> all.add(new LoanMessage.Decided(1, 2, change)));
+        all.add(new LoanMessage.Used(List.of(3L, 4L, 300L)));
         return all;
     }
 

@@ -189,7 +189,7 @@ final class RedisMemoryStore implements MemoryStore {
                 step.cache().getBytes(StandardCharsets.UTF_8),
                 ascii(step.onlyLoaded() ? 1 : 0),
                 ascii(step.limit()),
- ascii(step.keepsDead() ? 1 : 0)));
+                ascii(step.keepsDead() ? 1 : 0)));
         step.spared().forEach(key -> arguments.add(key.array()));
         // A step that a fail-over loses is done again, so it waits for no replica.
         return routes.memory(shared)
@@ -232,7 +232,14 @@ final class RedisMemoryStore implements MemoryStore {
             oldest.add(new MemoryUsage.Entry(Bytes.wrap((byte[]) entry.get(0)), number(entry, 1), number(entry, 2)));
         }
         MemoryUsage.Dead dead = new MemoryUsage.Dead(number(reply, 2), number(reply, 3), number(reply, 4));
-        return new MemoryUsage(caches, dead, oldest, number(reply, 0), number(reply, 1), expired, new MemoryUsage.Waiting(number(reply, 7), number(reply, 8)));
+        return new MemoryUsage(
+                caches,
+                dead,
+                oldest,
+                number(reply, 0),
+                number(reply, 1),
+                expired,
+                new MemoryUsage.Waiting(number(reply, 7), number(reply, 8)));
     }
 
     private static long number(List<?> reply, int index) {

@@ -224,7 +224,8 @@ final class ModelledStores implements AutoCloseable {
 
     /** Does a step of the upkeep, and compares its answer with the model's. */
     void upkeep(long horizon, List<Bytes> spared, boolean onlyLoaded) throws Exception {
-        MemoryUpkeep step = new MemoryUpkeep(EPOCH, horizon, spared, CACHE, onlyLoaded, KEYS.size(), random.nextBoolean());
+        MemoryUpkeep step =
+                new MemoryUpkeep(EPOCH, horizon, spared, CACHE, onlyLoaded, KEYS.size(), random.nextBoolean());
         Optional<MemoryUsage> usage = attempt(memory.upkeep(step));
         if (usage.isPresent()) {
             if (horizon > 0) {

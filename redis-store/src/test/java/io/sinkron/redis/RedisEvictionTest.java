@@ -181,7 +181,13 @@ class RedisEvictionTest {
             return memory.upkeep(new MemoryUpkeep(step.epoch(), 0, List.of(), "kept", false, step.limit()))
                     .thenCombine(
                             memory.upkeep(new MemoryUpkeep(
-                                    step.epoch(), step.horizon(), step.spared(), step.cache(), false, step.limit(), step.keepsDead())),
+                                    step.epoch(),
+                                    step.horizon(),
+                                    step.spared(),
+                                    step.cache(),
+                                    false,
+                                    step.limit(),
+                                    step.keepsDead())),
                             (other, usage) -> new MemoryUsage(
                                     usage.caches(),
                                     usage.dead(),

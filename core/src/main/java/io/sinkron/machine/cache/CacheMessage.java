@@ -125,7 +125,9 @@ public sealed interface CacheMessage extends Message {
      * @param sequence counts the sender's notifications to the receiver; 0 below feature level 4
      * @param evicted whether the change is an eviction; false below feature level 4
      */
-    record Changed(long epoch, Bytes key, long version, ChangeKind kind, long generation, long sequence, boolean evicted) implements CacheMessage {
+    record Changed(
+            long epoch, Bytes key, long version, ChangeKind kind, long generation, long sequence, boolean evicted)
+            implements CacheMessage {
         /** Rejects a missing kind. */
         public Changed {
             Objects.requireNonNull(kind, "kind");

@@ -186,9 +186,7 @@ final class Changes {
 
     /** Forgets members that have left or restarted, because a view is installed. */
     void viewInstalled() {
-        listeners
-                .entrySet()
-                .removeIf(e -> !context.view.has(e.getKey(), e.getValue().incarnation));
+        listeners.entrySet().removeIf(e -> !context.view.has(e.getKey(), e.getValue().incarnation));
         gaps.viewInstalled();
     }
 
@@ -254,12 +252,16 @@ final class Changes {
                 ? null
                 : new Unannounced(isPresent, value.version(), unannounced.heard(), unannounced.isEvicted());
         if ((unannounced.wasPresent() || isPresent) && !keepsGeneration(line.key, value, unannounced.version())) {
-            ChangeKind kind =
-                    !isPresent ? ChangeKind.REMOVED : unannounced.wasPresent() ? ChangeKind.UPDATED : ChangeKind.CREATED;
+            ChangeKind kind = !isPresent
+                    ? ChangeKind.REMOVED
+                    : unannounced.wasPresent() ? ChangeKind.UPDATED : ChangeKind.CREATED;
             boolean isEvicted = !isPresent && (value.isEvicted() || (isNewest && unannounced.isEvicted()));
             // No other node has written a line that is still readable here.
             long heardAsOwner = line.state.isReadable() ? heard : unannounced.heard();
-            tell(new CacheEffect.Changed(line.key, value.version(), kind, isEvicted), unannounced.heard(), heardAsOwner);
+            tell(
+                    new CacheEffect.Changed(line.key, value.version(), kind, isEvicted),
+                    unannounced.heard(),
+                    heardAsOwner);
         }
     }
 

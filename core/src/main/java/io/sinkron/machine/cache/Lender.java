@@ -350,7 +350,8 @@ public final class Lender {
             return true;
         } else if (effect instanceof CacheEffect.Changed change) {
             String region = CacheKeys.region(change.key());
-            LoanMessage.Notice notice = new LoanMessage.Notice(change.key(), change.version(), change.kind(), change.evicted());
+            LoanMessage.Notice notice =
+                    new LoanMessage.Notice(change.key(), change.version(), change.kind(), change.evicted());
             listeners.getOrDefault(region, Set.of()).forEach(client -> send(client, notice));
             return !cache.changes.isOwn(region);
         }

@@ -242,7 +242,7 @@ public final class MemoryTrimmer {
                 wanted.map(excess -> excess.cache().name()).orElse(""),
                 wanted.map(Excess::onlyLoaded).orElse(false),
                 wanted.isEmpty() ? 0 : Settle.MAX_CANDIDATES,
- !isHorizonDue && isConfirmedDue);
+                !isHorizonDue && isConfirmedDue);
         spared.clear();
         return step;
     }
@@ -321,7 +321,9 @@ public final class MemoryTrimmer {
         boolean wasWanted = wanted.isPresent();
         Optional<Excess> surveyed =
                 wanted.flatMap(old -> room.excess(old.cache().name(), old.onlyLoaded()));
-        candidates = surveyed.filter(excess -> pausedUntil.isEmpty() || !excess.onlyLoaded()).map(excess -> covering(usage.oldest(), excess)).orElse(List.of());
+        candidates = surveyed.filter(excess -> pausedUntil.isEmpty() || !excess.onlyLoaded())
+                .map(excess -> covering(usage.oldest(), excess))
+                .orElse(List.of());
         onlyLoaded = surveyed.map(Excess::onlyLoaded).orElse(true);
         wanted = candidates.isEmpty() ? room.largestExcess() : surveyed;
         // A store that names no entry for an excess is not asked again at once.

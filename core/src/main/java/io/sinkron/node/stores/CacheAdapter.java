@@ -241,7 +241,10 @@ final class CacheAdapter implements Service {
                     stores.passEpoch(fenced.fence(), now);
                 }
                 ReplicatedState state = stores.state();
-                cache.memory(operations[i], isOutside ? state.memory().withForgottenMarks(one, state.stampMillis()) : one, now);
+                cache.memory(
+                        operations[i],
+                        isOutside ? state.memory().withForgottenMarks(one, state.stampMillis()) : one,
+                        now);
             }
         }
     }

@@ -266,7 +266,10 @@ public final class StoreMover {
     }
 
     private void askStore(List<MemoryOp> operations, Consumer<List<MemoryAnswer>> next) {
-        askStore(new StoreRequest.Memory(operations, stores.state().stampMillis(), stores.state().level()), answer -> take(answer, next));
+        askStore(
+                new StoreRequest.Memory(
+                        operations, stores.state().stampMillis(), stores.state().level()),
+                answer -> take(answer, next));
     }
 
     private void list(String cursor, Consumer<MemoryStore.Page> next) {

@@ -161,7 +161,7 @@ public final class Stores {
                                     of.operations(),
                                     clock.estimate(now),
                                     !state().view().isActive(),
- state().level())
+                                    state().level())
                             : request,
                     asker);
         } else {

@@ -1,7 +1,6 @@
 package io.sinkron.service.cache;
 
 import io.sinkron.BadRequestException;
-import io.sinkron.BadRequestException;
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.SinkronException;
@@ -28,7 +27,6 @@ import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.cache.CacheRequest.CacheRegion;
 import io.sinkron.machine.cache.CacheStats;
 import io.sinkron.runtime.Callbacks;
-import io.sinkron.runtime.Failures;
 import io.sinkron.runtime.Failures;
 import io.sinkron.service.Blocking;
 import io.sinkron.service.Calls;

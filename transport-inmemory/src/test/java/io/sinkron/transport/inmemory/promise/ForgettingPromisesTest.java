@@ -123,7 +123,7 @@ class ForgettingPromisesTest {
                                 },
                                 PutOptions.DEFAULT,
                                 CallOptions.DEFAULT.within(Duration.ofSeconds(25)))
-.handle((entry, failure) -> failure)
+                        .handle((entry, failure) -> failure)
                         .get());
         three.pass(Duration.ofMillis(1_500));
         assertEquals(1, use(member, "pages").entries(), "the write was made");
@@ -145,7 +145,8 @@ class ForgettingPromisesTest {
 
     private void silenceMembersFor(int client) {
         three.machines()
-                .forEach(from -> three.network().cut(from.id(), three.host(client).id(), true));
+                .forEach(from ->
+                        three.network().cut(from.id(), three.host(client).id(), true));
     }
 
     /** The holder of a backup misses its release, and stores the old value when the writer dies. */
@@ -184,7 +185,13 @@ class ForgettingPromisesTest {
 
         three.machine(writer).crash(true);
         three.pass(Duration.ofSeconds(10));
-        assertEquals(List.of(), three.call(leader, () -> ended.stream().filter(key -> reader.get(key).isPresent()).toList()));
+        assertEquals(
+                List.of(),
+                three.call(
+                        leader,
+                        () -> ended.stream()
+                                .filter(key -> reader.get(key).isPresent())
+                                .toList()));
         three.run(leader, () -> IntStream.range(0, 20).forEach(i -> reader.remove("key-" + i)));
         three.pass(Duration.ofSeconds(70));
         long bytes = three.node(leader).cluster().status().state().contents().caches();

@@ -133,7 +133,8 @@ class ListenerPromisesTest {
             int writer = node;
             three.run(
                     writer,
-                    () -> IntStream.range(0, 50).forEach(i -> writers.get(writer).put(writer + "-" + i, "v")));
+                    () -> IntStream.range(0, 50)
+                            .forEach(i -> writers.get(writer).put(writer + "-" + i, "v")));
         }
         three.network().quality(LinkQuality.PERFECT);
         three.pass(SETTLING);
@@ -175,7 +176,11 @@ class ListenerPromisesTest {
         open(2);
         three.pass(Duration.ofSeconds(1));
         for (int thread = 0; thread < 4; thread++) {
-            var unused = three.begin(1, () -> IntStream.range(0, 100).mapToLong(i -> pages.put("hot", "v")).sum());
+            var unused = three.begin(
+                    1,
+                    () -> IntStream.range(0, 100)
+                            .mapToLong(i -> pages.put("hot", "v"))
+                            .sum());
         }
         three.pass(Duration.ofMillis(20));
         listen(2);
