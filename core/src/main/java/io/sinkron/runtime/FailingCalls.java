@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
  * keys. Thread-safe.
  */
 @NullMarked
-final class FailingCalls {
+public final class FailingCalls {
     /** How long calls must fail. One call that times out is too little. */
     private static final long LASTING_NANOS = Duration.ofSeconds(7).toNanos();
 
@@ -36,6 +36,8 @@ final class FailingCalls {
 
     private record Streak(long sinceNanos, long untilNanos, long count, Refusal last) {}
 
+    FailingCalls() {}
+
     /** Takes a call that was refused as unavailable, or whose outcome is unknown. */
     synchronized void failed(ServiceKind service, Refusal refusal, long madeNanos, long now) {
         long sinceExplained = now - explained.getOrDefault(service, madeNanos);
@@ -48,10 +50,15 @@ final class FailingCalls {
                         : new Streak(began, now, 1, refusal));
     }
 
+    /** Whether a finding names a cause for which the calls of its services are unavailable or time out. */
+    public static boolean isExplainedBy(Finding finding) {
+        return finding.severity() == Finding.Severity.CRITICAL || FindingCode.MEMBER_UNREACHABLE.matches(finding);
+    }
+
     /** Returns the findings beside the node's other ones. */
     synchronized List<Finding> findings(List<Finding> others, long now) {
         for (Finding other : others) {
-            if (Findings.explainsFailures(other)) {
+            if (isExplainedBy(other)) {
                 failing.keySet().removeAll(other.services());
                 other.services().forEach(service -> explained.put(service, now));
             }

@@ -10,8 +10,8 @@ import io.sinkron.StateFullException;
 import io.sinkron.UnavailableException;
 import io.sinkron.node.Call;
 import io.sinkron.runtime.Callbacks;
+import io.sinkron.runtime.FailingCalls;
 import io.sinkron.runtime.Failures;
-import io.sinkron.runtime.Findings;
 import io.sinkron.runtime.Port;
 import io.sinkron.runtime.RevocableFuture;
 import java.util.List;
@@ -212,8 +212,8 @@ public final class Operation<T extends @Nullable Object> {
         }
         SinkronException bare = (SinkronException) failure;
         List<Finding> causes = port.findings().stream()
-                .filter(finding ->
-                        Findings.explainsFailures(finding) && finding.services().contains(service))
+                .filter(finding -> FailingCalls.isExplainedBy(finding)
+                        && finding.services().contains(service))
                 .toList();
         if (causes.isEmpty() || bare.refusal() instanceof Refusal.Closed) {
             return failure;
