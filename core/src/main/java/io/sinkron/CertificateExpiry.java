@@ -6,16 +6,17 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The end of a TLS certificate on which a node depends. A node has a {@linkplain Finding finding} from 30 days before
- * it. Immutable.
+ * it, or in the last third of the certificate's life if that is shorter. Immutable.
  *
  * @param use the connections that need it, such as {@code transport} or {@code redis}
  * @param isAuthority whether it signs other certificates
  * @param subject its distinguished name
  * @param notAfter the last moment at which it is valid
+ * @param notBefore the first moment at which it is valid; {@link Instant#EPOCH} if that is unknown
  * @see io.sinkron.cluster.ClusterService#certificates
  */
 @NullMarked
-public record CertificateExpiry(String use, boolean isAuthority, String subject, Instant notAfter) {
+public record CertificateExpiry(String use, boolean isAuthority, String subject, Instant notAfter, Instant notBefore) {
     /**
      * Rejects missing parts.
      *
@@ -23,10 +24,24 @@ public record CertificateExpiry(String use, boolean isAuthority, String subject,
      * @param isAuthority whether it signs other certificates
      * @param subject its distinguished name
      * @param notAfter the last moment at which it is valid
+     * @param notBefore the first moment at which it is valid
      */
     public CertificateExpiry {
         Objects.requireNonNull(use, "use");
         Objects.requireNonNull(subject, "subject");
         Objects.requireNonNull(notAfter, "notAfter");
+        Objects.requireNonNull(notBefore, "notBefore");
+    }
+
+    /**
+     * Creates the end of a certificate whose beginning is unknown. It is a finding in its last 30 days.
+     *
+     * @param use the connections that need it
+     * @param isAuthority whether it signs other certificates
+     * @param subject its distinguished name
+     * @param notAfter the last moment at which it is valid
+     */
+    public CertificateExpiry(String use, boolean isAuthority, String subject, Instant notAfter) {
+        this(use, isAuthority, subject, notAfter, Instant.EPOCH);
     }
 }

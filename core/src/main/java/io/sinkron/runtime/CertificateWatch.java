@@ -97,11 +97,17 @@ final class CertificateWatch {
         Seen last = seen;
         List<Finding> findings = new ArrayList<>(last.failures());
         last.certificates().forEach((certificate, services) -> {
-            if (certificate.notAfter().isBefore(now.plus(WARNING))) {
+            if (certificate.notAfter().isBefore(now.plus(warning(certificate)))) {
                 findings.add(finding(certificate, now).withServices(services));
             }
         });
         return findings;
+    }
+
+    /** A certificate with a short life would always be near its end. Tools renew it after two thirds of its life. */
+    private static Duration warning(CertificateExpiry certificate) {
+        Duration third = Duration.between(certificate.notBefore(), certificate.notAfter()).abs().dividedBy(3);
+        return third.compareTo(WARNING) < 0 ? third : WARNING;
     }
 
     private static Finding finding(CertificateExpiry certificate, Instant now) {

@@ -24,7 +24,7 @@ public interface Adapter {
     }
 
     /**
-     * Returns the ends of the TLS certificates on which this adapter depends. The node warns 30 days before each, and
+     * Returns the ends of the TLS certificates on which this adapter depends. The node warns before each, and
      * shows it as a metric. It calls this at its start, and then every few seconds on a thread that may wait for files.
      *
      * @return empty without TLS, and by default

@@ -17,12 +17,26 @@ class CertificateWatchTest {
     private static final Instant END = Instant.parse("2030-06-30T12:00:00Z");
 
     private static Adapter store() {
+        return store(new CertificateExpiry("redis", true, "CN=ca", END));
+    }
+
+    private static Adapter store(CertificateExpiry certificate) {
         return new Adapter() {
             @Override
             public List<CertificateExpiry> certificates() {
-                return List.of(new CertificateExpiry("redis", true, "CN=ca", END));
+                return List.of(certificate);
             }
         };
+    }
+
+    @Test
+    void aCertificateThatLivesSixDaysIsAWarningInItsLastTwo() {
+        CertificateWatch watch = new CertificateWatch("test", new SystemPlatform("test"));
+        watch.add(store(new CertificateExpiry("redis", false, "CN=n1", END, END.minus(Duration.ofDays(6)))), ServiceKind.QUEUES);
+        watch.start();
+        watch.stop();
+        assertEquals(List.of(), watch.findings(END.minus(Duration.ofHours(49))));
+        assertEquals(1, watch.findings(END.minus(Duration.ofHours(47))).size());
     }
 
     @Test

@@ -36,8 +36,8 @@ class CertificateExpiryTest {
     void membersAndClientsWarnUntilTheFilesAreRenewed(@TempDir Path directory) throws Exception {
         Keytool keytool = new Keytool(directory);
         keytool.authority("ca");
-        keytool.node("old", "CN=old", "ca", "-ext", NAMES);
-        keytool.node("new", "CN=new", "ca", "-ext", NAMES, "-validity", "90");
+        keytool.node("old", "CN=old", "ca", "-ext", NAMES, "-startdate", "-6d", "-validity", "7");
+        keytool.node("new", "CN=new", "ca", "-ext", NAMES, "-validity", "7");
         List<Path> files = keytool.files("old", "ca");
         TlsOptions tls = new TlsOptions(files.get(0), files.get(1), files.get(2));
         String address = "127.0.0.1:" + FreePorts.next();
@@ -53,13 +53,13 @@ class CertificateExpiryTest {
                         .start()) {
             member.awaitReady(Duration.ofMinutes(1));
             for (Sinkron node : List.of(member, client)) {
-                assertEquals(List.of("transport certificate 'CN=old'", "transport authority 'CN=ca'"), expiring(node));
+                assertEquals(List.of("transport certificate 'CN=old'"), expiring(node));
             }
             List<Path> renewed = keytool.files("new", "ca");
             Files.copy(renewed.get(0), files.get(0), StandardCopyOption.REPLACE_EXISTING);
             Files.copy(renewed.get(1), files.get(1), StandardCopyOption.REPLACE_EXISTING);
             for (Sinkron node : List.of(member, client)) {
-                while (!expiring(node).equals(List.of("transport authority 'CN=ca'"))) {
+                while (!expiring(node).isEmpty()) {
                     Thread.sleep(100);
                 }
                 assertEquals(
