@@ -86,7 +86,7 @@ final class HealthRoutes {
                     .member(member.id())
                     .filter(live -> live.level() >= LEVEL_WITH_FINDINGS)
                     .isPresent();
-            if (hasFindings && !Api.http(member).isEmpty()) {
+            if (hasFindings && MemberApis.canAsk(member, cluster)) {
                 asked.put(member.id().value(), ask(request, member));
             } else {
                 notAsked.add(member.id().value());

@@ -52,7 +52,7 @@ final class PeerEvents {
         }
         Set<NodeId> live = new HashSet<>();
         for (ClusterMember member : cluster.members()) {
-            if (member.live() && !Api.http(member).isEmpty() && !member.id().equals(cluster.self())) {
+            if (MemberApis.canAsk(member, cluster) && !member.id().equals(cluster.self())) {
                 live.add(member.id());
                 Stream open = streams.get(member.id());
                 if (open == null || open.ended.isDone()) {

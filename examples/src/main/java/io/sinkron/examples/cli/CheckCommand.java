@@ -41,7 +41,7 @@ final class CheckCommand implements Callable<Integer> {
             print("No findings at " + names(answer.path("asked")) + ".");
         }
         if (!answer.path("not_asked").isEmpty()) {
-            print("Not asked (down, without an HTTP API, or of a release before 0.3.0): "
+            print("Not asked (down, without an HTTP API that this node can reach, or of a release before 0.3.0): "
                     + names(answer.path("not_asked")) + ".");
         }
         return switch (answer.path("status").asText()) {

@@ -83,6 +83,9 @@ final class ClusterCommand {
                             cluster.has("tolerable_failures") ? " may_fail=" + cluster.get("tolerable_failures") : "",
                             cluster.path("state").path("full").asBoolean() ? " FULL" : "");
             printMembers(streams, cluster);
+            if (!cluster.hasNonNull("leader")) {
+                streams.out().println("This node knows no leader, so LIVE says whether it hears from a member.");
+            }
             JsonNode state = cluster.path("state");
             if (state.has("by_kind") && (withState || state.path("full").asBoolean())) {
                 streams.out().println("The state holds " + contents(state).describe());

@@ -45,7 +45,8 @@ export function headline(status, report, extra) {
     h('h1', {}, title(status, report, findings)),
     h('p', {}, status.leader && `${status.leader} leads in term ${status.term}. View ${status.view.epoch}.`,
       status.leader && status.tolerable_failures > 0 && ` Up to ${count(status.tolerable_failures, 'more member')} may fail.`,
+      !status.leader && `${status.node} knows no leader. It shows the members that it hears as live, and the rest as it was last known.`,
       status.leader && status.members.length === 1 && ' It is the only member.',
-      unasked.length > 0 && ` The findings of ${listed(unasked)} are not shown: that needs an HTTP API of release 0.3.0 or later.`),
+      unasked.length > 0 && ` The findings of ${listed(unasked)} are not shown: that needs an HTTP API of release 0.3.0 or later, at an address that this node can reach.`),
     findings.length > 0 && h('ul', { class: 'findings' }, findings.map(card))];
 }

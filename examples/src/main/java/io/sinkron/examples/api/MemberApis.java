@@ -1,0 +1,45 @@
+package io.sinkron.examples.api;
+
+import io.sinkron.cluster.ClusterMember;
+import io.sinkron.cluster.ClusterService;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+
+/** Decides whether this node can call the HTTP API of another member. It resolves no name, because that may block. */
+@NullMarked
+final class MemberApis {
+    private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d+){3}|\\[(::|(0:){7})1]");
+
+    private MemberApis() {}
+
+    /** Whether a member is live, and has an API at an address that leads to it from this node. */
+    static boolean canAsk(ClusterMember member, ClusterService cluster) {
+        String own = cluster.members().stream()
+                .filter(each -> each.id().equals(cluster.self()))
+                .map(ClusterMember::address)
+                .findFirst()
+                .orElse("");
+        return member.live() && leadsTo(Api.http(member), member.address(), own);
+    }
+
+    /**
+     * Whether a member's HTTP address leads to it from this node. The default is a loopback address, which on another
+     * machine leads to that machine's own server, or to none.
+     *
+     * @param itsTransport the member's address for the other members
+     * @param ownTransport that of this node; empty for a client
+     */
+    static boolean leadsTo(String http, String itsTransport, String ownTransport) {
+        boolean isSameMachine = isLoopback(itsTransport) || host(itsTransport).equals(host(ownTransport));
+        return !http.isEmpty() && (isSameMachine || !isLoopback(http));
+    }
+
+    private static boolean isLoopback(String address) {
+        return LOOPBACK.matcher(host(address)).matches();
+    }
+
+    private static String host(String address) {
+        return address.substring(0, Math.max(0, address.lastIndexOf(':'))).toLowerCase(Locale.ROOT);
+    }
+}
