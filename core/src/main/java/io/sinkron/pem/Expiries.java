@@ -58,6 +58,10 @@ public final class Expiries {
 
     private static CertificateExpiry expiry(String use, boolean isAuthority, X509Certificate certificate) {
         return new CertificateExpiry(
-                use, isAuthority, certificate.getSubjectX500Principal().getName(), end(certificate), certificate.getNotBefore().toInstant());
+                use,
+                isAuthority,
+                certificate.getSubjectX500Principal().getName(),
+                end(certificate),
+                certificate.getNotBefore().toInstant());
     }
 }

@@ -106,7 +106,9 @@ final class CertificateWatch {
 
     /** A certificate with a short life would always be near its end. Tools renew it after two thirds of its life. */
     private static Duration warning(CertificateExpiry certificate) {
-        Duration third = Duration.between(certificate.notBefore(), certificate.notAfter()).abs().dividedBy(3);
+        Duration third = Duration.between(certificate.notBefore(), certificate.notAfter())
+                .abs()
+                .dividedBy(3);
         return third.compareTo(WARNING) < 0 ? third : WARNING;
     }
 

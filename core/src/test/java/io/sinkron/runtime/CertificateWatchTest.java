@@ -32,7 +32,9 @@ class CertificateWatchTest {
     @Test
     void aCertificateThatLivesSixDaysIsAWarningInItsLastTwo() {
         CertificateWatch watch = new CertificateWatch("test", new SystemPlatform("test"));
-        watch.add(store(new CertificateExpiry("redis", false, "CN=n1", END, END.minus(Duration.ofDays(6)))), ServiceKind.QUEUES);
+        watch.add(
+                store(new CertificateExpiry("redis", false, "CN=n1", END, END.minus(Duration.ofDays(6)))),
+                ServiceKind.QUEUES);
         watch.start();
         watch.stop();
         assertEquals(List.of(), watch.findings(END.minus(Duration.ofHours(49))));

@@ -10,6 +10,9 @@ import io.sinkron.examples.server.ServerNode;
 import io.sinkron.examples.server.StartException;
 import java.io.File;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -95,6 +98,26 @@ public final class LocalRedis implements AutoCloseable {
                 Security.NONE));
         node.sinkron().awaitReady(Duration.ofMinutes(1));
         return node;
+    }
+
+    /** Sends commands on one connection, each as a line of words. Returns the last line of the last answer. */
+    public String command(String... lines) throws IOException {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            socket.getOutputStream()
+                    .write((String.join("\r\n", lines) + "\r\nQUIT\r\n").getBytes(StandardCharsets.UTF_8));
+            List<String> answers = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
+                    .lines()
+                    .toList();
+            if (answers.stream().anyMatch(answer -> answer.startsWith("-"))) {
+                throw new IOException(List.of(lines) + " were answered with " + answers);
+            }
+            return answers.get(answers.size() - 2);
+        }
+    }
+
+    /** Starts Redis again after {@link #stop}. */
+    public void restart() throws IOException {
+        server.start();
     }
 
     /** Stops Redis. Idempotent. */
