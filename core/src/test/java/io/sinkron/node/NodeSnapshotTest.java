@@ -212,6 +212,22 @@ class NodeSnapshotTest {
     }
 
     @Test
+    void aFailedSnapshotIsTriedAgainAfterAMinuteThoughTheLogStandsStill() {
+        NodeGroup group = new NodeGroup(1, options -> small(options, 100 * MAX_LOG_BYTES));
+        group.leader();
+        group.snapshotsFail(N1, true);
+        writeUntilWork(group, N1, N1);
+        while (!group.tasks(N1).isEmpty()) {
+            group.work(N1);
+        }
+        group.snapshotsFail(N1, false);
+        group.advance(59 * SECOND);
+        assertTrue(group.tasks(N1).isEmpty());
+        group.advance(2 * SECOND);
+        assertTrue(finished(group.work(N1)).index() > 0);
+    }
+
+    @Test
     void aLeaderWithAFullLogRefusesCommandsUntilTheSnapshotIsWritten() {
         NodeGroup group = group(1);
         group.leader();

@@ -7,10 +7,16 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import io.sinkron.Bytes;
 import io.sinkron.NodeId;
+import io.sinkron.cluster.Configuration;
+import io.sinkron.cluster.ElectionTimeouts;
 import io.sinkron.cluster.NodeEvent;
+import io.sinkron.cluster.Server;
 import io.sinkron.lock.LockOwner;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -77,6 +83,26 @@ class NodeLogLinesTest {
         assertLine("at index 7, 3 MiB", new NodeEvent.SnapshotTaken(7, 3 << 20), 0);
         assertLine("by the leader's snapshot, up to index 7", new NodeEvent.SnapshotTaken(7, 0), 0);
         assertLine("which count: a, b", new NodeEvent.SettingsDiffer(List.of("a", "b")), 0);
+    }
+
+    @Test
+    void theMembersAreLoggedOnlyWhenTheyHaveChanged() throws InterruptedException {
+        assertLine("knows the members {n1=a}", members("a", 500), 0);
+        log.event(members("a", 900), 0);
+        assertLine("knows the members {n1=b}", members("b", 900), 0);
+    }
+
+    private static NodeEvent members(String address, long electionMillis) {
+        NodeId n1 = NodeId.of("n1");
+        return new NodeEvent.MembersChanged(new Configuration(
+                List.of(new Server(n1, 1)),
+                List.of(),
+                List.of(),
+                List.of(),
+                new TreeMap<>(Map.of(n1, address)),
+                7,
+                Bytes.EMPTY,
+                new ElectionTimeouts(electionMillis, electionMillis, 2 * electionMillis)));
     }
 
     @Test
