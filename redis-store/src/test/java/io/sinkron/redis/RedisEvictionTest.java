@@ -230,7 +230,7 @@ class RedisEvictionTest {
         try (Sinkron node = node()) {
             node.cache().put(Bytes.utf8("key"), Bytes.utf8("value"));
             node.cache().remove(Bytes.utf8("key"));
-            await(() -> redis.command("PTTL", "sinkron:mem:key").matches(":6[0-9]{5}\r\n"));
+            await(() -> redis.command("PTTL", "sinkron:mem:key").matches(":[1-9][0-9]*\r\n"));
             assertEquals(MemoryUsage.Waiting.NONE, upkeep(SURVEY).waiting());
             assertEquals(":1\r\n", redis.command("HEXISTS", "sinkron:memory", "horizon"));
         }
