@@ -63,9 +63,16 @@ public final class MemoryTrimmer {
     /** The evicting member must see a flood in an external store before the writers' patience ends. */
     private static final long EVICTOR_IDLE_NANOS = Admission.STALL_NANOS / 2;
 
-    /** How long a round waits for the members' answers, and for its evictions. */
-    private static final long ANSWER_NANOS = 100 * MILLISECOND;
+    /**
+     * How long a round waits for the members' answers. Without its answer, the entries that a member uses are evicted, so
+     * this outlasts a short pause. It ends before the patience of the writers.
+     */
+    private static final long ANSWER_NANOS = Admission.STALL_NANOS / 5 * 4;
 
+    /** The same after a round that a member has missed, so that a dead member slows only one round down. */
+    private static final long HURRIED_ANSWER_NANOS = 100 * MILLISECOND;
+
+    /** How long a round waits for its evictions. */
     private static final long EVICT_NANOS = 2_000 * MILLISECOND;
 
     /** The time between two horizons for waiting keys. Each one makes the members write their older values back. */
@@ -368,7 +375,12 @@ public final class MemoryTrimmer {
                 .toList();
         int count = 0;
         for (long sum = 0; count < oldest.size() && sum < Math.min(excess.bytes(), MAX_ROUND_BYTES); count++) {
-            sum += oldest.get(count).bytes();
+            long bytes = oldest.get(count).bytes();
+            // The margin below the mark only saves rounds, so no entry leaves for it that is larger than the margin.
+            if (sum >= excess.leastBytes() && bytes > excess.bytes() - excess.leastBytes()) {
+                break;
+            }
+            sum += bytes;
         }
         return oldest.subList(0, count);
     }
@@ -380,7 +392,7 @@ public final class MemoryTrimmer {
 
     private void settle(MemoryRoom room, long now) {
         phase = Phase.SETTLING;
-        dueNanos = now + ANSWER_NANOS;
+        dueNanos = now + (unanswered.isEmpty() ? ANSWER_NANOS : HURRIED_ANSWER_NANOS);
         used.clear();
         setToMembers(unanswered);
         // Once as many entries as the cache has were spared in a row, all are in use.

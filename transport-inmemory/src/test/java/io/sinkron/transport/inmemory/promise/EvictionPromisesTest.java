@@ -241,6 +241,25 @@ class EvictionPromisesTest {
         assertFalse(three.call(1, () -> reader.get("cold")).isPresent());
     }
 
+    @Test
+    void entriesAreSparedForAMemberThatPausesForAMoment() {
+        three = new SimulatedNodes(Memory.REPLICATED);
+        for (int slow = 0; slow < 3; slow++) {
+            int writer = (slow + 1) % 3;
+            CoherentCache<String, String> pages =
+                    open(writer, CacheConfig.builder("of-" + slow).maxStoredBytes(50_000));
+            CoherentCache<String, String> reader = open(slow, CacheConfig.builder("of-" + slow));
+            three.run(writer, () -> pages.put("hot", PAGE));
+            for (int i = 0; i < 20; i++) {
+                String key = "page-" + i;
+                assertTrue(three.call(slow, () -> reader.get("hot")).isPresent(), key + " at " + slow);
+                three.run(writer, () -> pages.put(key, PAGE));
+                three.machine(slow).pause(Duration.ofMillis(200).toNanos());
+                three.pass(Duration.ofMillis(250));
+            }
+        }
+    }
+
     /** The reader has nothing but hits, in bursts that are longer than the buffers of the local LRU order. */
     @ParameterizedTest
     @CsvSource({"REPLICATED, true", "EXTERNAL, true", "REPLICATED, false"})
@@ -278,6 +297,12 @@ class EvictionPromisesTest {
         });
         three.pass(SETTLING);
         assertEquals(3, use(0, "pages").entries());
+
+        // A value just below the bound needs the room of all others, and stays.
+        three.run(node, () -> pages.put("large", "x".repeat(49_000)));
+        three.pass(SETTLING);
+        assertEquals(1, use(0, "pages").entries());
+        assertTrue(three.call(node, () -> pages.get("large")).isPresent());
     }
 
     @Test

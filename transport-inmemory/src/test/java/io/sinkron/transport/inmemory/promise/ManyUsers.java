@@ -92,9 +92,14 @@ final class ManyUsers {
         readsFindTheLastWrite();
         updatesOfAllProcessesAreAtomicAndReachAListener();
         slowCodeEndsByItsTimeout();
-        entriesInUseOutlastAStreamOfNewOnes();
-        aValueAboveTheBoundDrivesOutNothing();
-        absentKeysLeaveTheHeapWithinItsBounds();
+        // Each stream of new keys costs as much as all other steps, so a seed has one of the two.
+        if (drawn.chance(2)) {
+            entriesInUseOutlastAStreamOfNewOnes();
+            aValueAboveTheBoundDrivesOutNothing();
+        } else {
+            absentKeysAreReadAsAbsent();
+        }
+        theHeapIsWithinItsBounds();
         anEmptiedCacheLeavesOnlyTheSnoopFilter();
         allProcessesSeeTheSameSizes();
         aCutOffClientFollowsItsPolicy();
@@ -377,7 +382,7 @@ final class ManyUsers {
                 .toList();
     }
 
-    private void absentKeysLeaveTheHeapWithinItsBounds() {
+    private void absentKeysAreReadAsAbsent() {
         CoherentCache<String, String> reader = anyCache();
         for (int round = 0; round < 10; round++) {
             List<String> absent = keys(LONG_KEY + round + "-", 25);
@@ -386,6 +391,9 @@ final class ManyUsers {
             assertEquals(0, drawn.hasLoader ? 0 : present(reader, absent));
         }
         nodes.pass(Duration.ofMillis(1_200));
+    }
+
+    private void theHeapIsWithinItsBounds() {
         List<CacheHeap> heaps = heaps();
         for (int user = 0; user < USERS; user++) {
             long machine = heaps.get(user).machineBytes() - idleHeaps.get(user).machineBytes();
