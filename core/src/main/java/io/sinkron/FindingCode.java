@@ -81,6 +81,11 @@ public enum FindingCode {
     /** Messages have died in a queue that has no dead-letter queue, so they are gone. */
     MESSAGES_DROPPED(
             ERROR, "Give the queue a dead-letter queue, and look for the failures in its consumers' logs.", QUEUES),
+    /** Dead letters or redriven messages wait in a queue, because their target keeps refusing them. */
+    MESSAGES_STUCK(
+            WARNING,
+            "Make room in the target or raise its bound, or name another dead-letter queue. A purge of the source discards them.",
+            QUEUES),
     /** The member's event loop fell so far behind that calls were refused, or messages of other nodes dropped. */
     OVERLOADED(
             ERROR,

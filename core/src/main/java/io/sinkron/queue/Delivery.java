@@ -58,8 +58,8 @@ public interface Delivery<T> extends QueuedMessage<T> {
 
     /**
      * Gives the message back until a later time, without a failure: neither {@link #attempt} nor {@link #failures} grows,
-     * however often this is called. The message keeps its place in its group, so the rest of the group waits too. It still
-     * expires.
+     * however often this is called. When it is due, it stands behind the messages of its priority that were ready before.
+     * It keeps its place in its group, so the rest of the group waits too. It still expires.
      *
      * <pre>{@code
      * calls.subscribe(call -> {
@@ -70,7 +70,7 @@ public interface Delivery<T> extends QueuedMessage<T> {
      * });
      * }</pre>
      *
-     * <p>Needs feature level 3.
+     * <p>Needs feature level 3. Below level 4 the message returns to its old place.
      *
      * @param delay zero to 30 days
      * @return whether this consumer still had the message

@@ -77,7 +77,8 @@ public record Message<T>(
     }
 
     /**
-     * Sets the priority.
+     * Sets the priority. It doesn't let a message overtake in its {@linkplain #group(String) group}: a group has the
+     * priority of its first message.
      *
      * @param newPriority 0 to 9; 9 is delivered first
      * @return the changed copy

@@ -82,8 +82,12 @@ public interface MessageQueue<T> {
      * reindex.sendLatest(document.id(), document.text(), Duration.ofSeconds(3));
      * }</pre>
      *
-     * <p>If a process dies or the cache is away during a call, an earlier message may be delivered too. So is one that
-     * has been due for more than 10 s. The last one is never lost.
+     * <p>The earlier message is replaced however long it has waited, also in a full queue. If a consumer has it and gives
+     * it back, it is removed then. Plain sends to the group stay.
+     *
+     * <p>Below feature level 4, or with a {@code QueueStore} of a lower level, the call takes several steps. An earlier
+     * message may then be delivered too: if a process dies or the cache is away during a call, or if it has been due for
+     * more than 10 s. The last one is never lost.
      * Unlike a {@linkplain Message#deduplicationId deduplication id}, a key keeps the last message and not
      * the first, and never drops one because another was handled.
      *
@@ -91,7 +95,7 @@ public interface MessageQueue<T> {
      * @param value the value, not null
      * @param quiet zero to 30 days
      * @return the message's id
-     * @throws QueueFullException if the queue has no room for the message beside the one that it replaces
+     * @throws QueueFullException if the queue has no room for the message, even without the one that it replaces
      */
     default String sendLatest(String key, T value, Duration quiet) {
         throw new UnsupportedOperationException("sendLatest");

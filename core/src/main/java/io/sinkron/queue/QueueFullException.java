@@ -3,7 +3,10 @@ package io.sinkron.queue;
 import io.sinkron.Refusal;
 import io.sinkron.SinkronException;
 
-/** The queue, or the whole cluster, has no room for the messages: none was stored. Try again when consumers have caught up. */
+/**
+ * The queue, or the whole cluster, has no room for the messages: none was stored. Try again when consumers have caught
+ * up. If the messages alone exceed a bound of the queue, the exception isn't {@linkplain #isRetryable retryable}.
+ */
 public final class QueueFullException extends SinkronException {
     private static final long serialVersionUID = 1L;
 

@@ -40,7 +40,8 @@ public interface QueueService {
     }
 
     /**
-     * Creates a queue or replaces its settings.
+     * Creates a queue or replaces its settings. From feature level 4 on it also creates the dead-letter queue that they
+     * name, with the default settings, unless that exists.
      *
      * @param queue 1 to 512 bytes of UTF-8, without braces
      * @param settings all settings; each that isn't set has its default
@@ -131,7 +132,8 @@ public interface QueueService {
     CompletableFuture<Boolean> rescheduleAsync(String queue, String id, Duration delay, CallOptions options);
 
     /**
-     * Removes all messages but those on their way to another queue.
+     * Removes all messages that are ready, delayed or in flight. It also removes the dead letters and redriven messages
+     * that their target refuses during the call, because it is full, for example. Those that can move do move.
      *
      * @param queue the queue's name
      * @return how many were removed
@@ -193,6 +195,10 @@ public interface QueueService {
 
     /**
      * Moves ready messages to another queue, such as dead letters back to the queue that they came from.
+     *
+     * <p>Messages wait here while the other queue is full. If this queue is full too, they don't wait for the messages
+     * that are leaving the other queue, because those may be waiting for room here. The other queue then exceeds its
+     * bound by these leaving messages for a while.
      *
      * @param queue the queue's name
      * @param to the other queue; created if need be

@@ -218,7 +218,10 @@ public final class Findings {
      */
     List<Finding> forClients(List<Finding> present) {
         Set<String> codes = new HashSet<>(Set.of(
-                FindingCode.MESSAGES_DROPPED.code(), FindingCode.IDS_FORGOTTEN.code(), FindingCode.LOCK_LIMIT.code()));
+                FindingCode.MESSAGES_DROPPED.code(),
+                FindingCode.MESSAGES_STUCK.code(),
+                FindingCode.IDS_FORGOTTEN.code(),
+                FindingCode.LOCK_LIMIT.code()));
         present.forEach(finding -> codes.add(finding.code()));
         return list(present).stream()
                 .filter(finding -> codes.contains(finding.code()))

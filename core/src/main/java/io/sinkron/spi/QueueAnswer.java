@@ -55,8 +55,33 @@ public sealed interface QueueAnswer extends Answer {
          *
          * @param id of the message that is stored
          * @param deduplicated whether it was there before
+         * @param followsPlain whether the message is a {@linkplain QueueOp.Enqueue.Kind#LATEST version}, and its group
+         *     has a message that is none. That may be a version from before feature level 4, which its sender cancels
          */
-        public record Item(String id, boolean deduplicated) {}
+        public record Item(String id, boolean deduplicated, boolean followsPlain) {
+            /**
+             * Checks that a version isn't deduplicated.
+             *
+             * @param id of the message that is stored
+             * @param deduplicated whether it was there before
+             * @param followsPlain whether it is a version behind a message that is none
+             */
+            public Item {
+                if (deduplicated && followsPlain) {
+                    throw new IllegalArgumentException("a version has no deduplication id");
+                }
+            }
+
+            /**
+             * Creates the item of a message that is no version.
+             *
+             * @param id of the message that is stored
+             * @param deduplicated whether it was there before
+             */
+            public Item(String id, boolean deduplicated) {
+                this(id, deduplicated, false);
+            }
+        }
     }
 
     /**
@@ -423,8 +448,10 @@ public sealed interface QueueAnswer extends Answer {
      * @param maxLength the most messages that the queue may hold, see {@link QueueSettings#maxLength}; 0 if the store
      *     is out of memory, or if the bytes are the cause
      * @param maxBytes the queue's {@link QueueSettings#maxBytes} if the messages would exceed that; otherwise 0
+     * @param isTooLarge whether the messages wouldn't fit into the empty queue either. The sender's node finds that out,
+     *     so a store leaves it false
      */
-    record QueueFull(long maxLength, long maxBytes) implements QueueAnswer, Refusal {
+    record QueueFull(long maxLength, long maxBytes, boolean isTooLarge) implements QueueAnswer, Refusal {
         /** The answer of an external store that has no memory left for any queue. */
         public static final QueueFull OUT_OF_MEMORY = new QueueFull(0);
 
@@ -437,6 +464,16 @@ public sealed interface QueueAnswer extends Answer {
             this(maxLength, 0);
         }
 
+        /**
+         * Creates the refusal of a store.
+         *
+         * @param maxLength the most messages that the queue may hold; 0 if the bytes are the cause
+         * @param maxBytes the most bytes that the queue may hold if they are the cause; otherwise 0
+         */
+        public QueueFull(long maxLength, long maxBytes) {
+            this(maxLength, maxBytes, false);
+        }
+
         @Override
         public String code() {
             return "queue-full";
@@ -444,7 +481,11 @@ public sealed interface QueueAnswer extends Answer {
 
         @Override
         public String detail() {
-            if (maxBytes > 0) {
+            if (isTooLarge) {
+                return "These messages alone exceed the queue's "
+                        + (maxBytes > 0 ? "maxBytes of " + maxBytes : "maxLength of " + maxLength)
+                        + ": send less at once, or raise the bound";
+            } else if (maxBytes > 0) {
                 return "With these messages the queue would exceed its maxBytes of " + maxBytes;
             }
             return maxLength == 0
@@ -455,7 +496,7 @@ public sealed interface QueueAnswer extends Answer {
 
         @Override
         public boolean isRetryable() {
-            return true;
+            return !isTooLarge;
         }
     }
 

@@ -275,6 +275,10 @@ public final class QueueWire {
         private static final int QUEUE_FULL_OF_BYTES = 86;
         private static final int REMEMBERED = 95;
 
+        // The kinds of a stored message, beside 0; the second one from feature level 4 on.
+        private static final int DEDUPLICATED = 1;
+        private static final int FOLLOWS_PLAIN = 2;
+
         private QueueAnswerWire() {}
 
         /** Writes a reply of the service, its type first. */
@@ -418,12 +422,24 @@ public final class QueueWire {
 
         /** Writes the items of an enqueue. */
         static void writeEnqueued(WireWriter out, QueueAnswer.Enqueued answer) {
-            out.list(answer.items(), (o, item) -> o.text(item.id()).bool(item.deduplicated()));
+            out.list(
+                    answer.items(),
+                    (o, item) -> o.text(item.id())
+                            .u8(item.deduplicated() ? DEDUPLICATED : item.followsPlain() ? FOLLOWS_PLAIN : 0));
         }
 
         /** Reads items written by {@link #writeEnqueued}. */
         static QueueAnswer.Enqueued readEnqueued(WireReader in) throws MalformedMessageException {
-            return new QueueAnswer.Enqueued(in.list(2, i -> new QueueAnswer.Enqueued.Item(i.text(), i.bool())));
+            return new QueueAnswer.Enqueued(in.list(2, QueueAnswerWire::readItem));
+        }
+
+        private static QueueAnswer.Enqueued.Item readItem(WireReader in) throws MalformedMessageException {
+            String id = in.text();
+            int kind = in.u8();
+            if (kind > FOLLOWS_PLAIN) {
+                throw in.malformed("no stored message has the kind " + kind);
+            }
+            return new QueueAnswer.Enqueued.Item(id, kind == DEDUPLICATED, kind == FOLLOWS_PLAIN);
         }
 
         private static void writeMove(WireWriter out, QueueAnswer.Moves.Move move) {

@@ -115,6 +115,7 @@ public final class ClientSamples {
                 .with(Integer.class, 3)
                 .with(Duration.class, Duration.ofMillis(5))
                 .with(Refusal.StateFull.class, new Refusal.StateFull(1))
+                .with(QueueAnswer.QueueFull.class, new QueueAnswer.QueueFull(1, 2))
                 .with(QueueAnswer.StateFull.class, new QueueAnswer.StateFull(1));
         samples.with(
                 NodeEvent.class,

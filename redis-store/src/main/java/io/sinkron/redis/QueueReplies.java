@@ -175,12 +175,13 @@ final class QueueReplies {
         List<QueueAnswer.Enqueued.Item> items = new ArrayList<>();
         for (int at = 1; at < packed.length && packed[at] != ' '; ) {
             boolean isKnown = packed[at] == '1';
+            boolean followsPlain = packed[at] == '2';
             long sequence = sequence(new String(packed, at + 1, MessageNames.KEY_DIGITS, StandardCharsets.US_ASCII));
             at += 1 + MessageNames.KEY_DIGITS;
             byte[] tag = new byte[packed[at] & 0xFF];
             System.arraycopy(packed, at + 1, tag, 0, tag.length);
             at += 1 + tag.length;
-            items.add(new QueueAnswer.Enqueued.Item(MessageNames.id(sequence, tag), isKnown));
+            items.add(new QueueAnswer.Enqueued.Item(MessageNames.id(sequence, tag), isKnown, followsPlain));
         }
         return items;
     }

@@ -193,9 +193,10 @@ local function bytesOf(coming, tag)
   return sum
 end
 
--- Returns the refusal of so many more messages and bytes; false if they fit.
-local function refusalOf(request, more, moreBytes)
-  local most = settings.maxLength
+-- Returns the refusal of so many more messages and bytes; false if they fit. `earlierBytes` of those belong to other requests.
+local function refusalOf(request, more, moreBytes, earlierBytes)
+  local isTooLarge = order.isSet and bytes.most > 0 and moreBytes - (earlierBytes or 0) > bytes.most
+  local most = isTooLarge and 0 or settings.maxLength
   if more > 0 and most > 0 and call('HLEN', BODY) + (request.isExchange and 0 or call('HLEN', MOVES)) + more > most then
     return { 'f', most }
   end
@@ -204,7 +205,7 @@ local function refusalOf(request, more, moreBytes)
 end
 
 -- Makes a request's message, which will have this key, the latest version of its group, and removes the version that isn't in flight.
--- Returns the refusal instead if the message doesn't fit even then.
+-- Returns the refusal instead if the message doesn't fit even then. The second result is whether the group has a message that is no version.
 local function replaceVersion(request, k)
   local message = request.messages[1]
   local group = unpackStruct('>I4c0', message, select(5, unpackStruct(NEW, message)))
@@ -216,10 +217,12 @@ local function replaceVersion(request, k)
   if refusal then
     return refusal
   end
+  local followsPlain = call('ZLEXCOUNT', MEMBERS, '[' .. prefixOf(group), '[' .. prefixOf(group) .. '\255') > #versions
   if m then
     remove(old, m, call('ZSCORE', DELAYED, old) and 'D' or 'R')
   end
   write('ZADD', MEMBERS, 0, versionsOf(group) .. k)
+  return false, followsPlain
 end
 
 -- Decides on one enqueue, and adds what it stores to the messages that come, and to the requests that are remembered.
@@ -228,12 +231,14 @@ local function enqueue(request, known, coming, tags, now)
   if refusal then
     return refusal
   end
-  local size, ids, stored = #coming, dedupsOf(request, now)
+  local size, earlierBytes, ids, stored = #coming, bytesOf(coming, request.tag), dedupsOf(request, now)
   local behind, items = numbered(request, ids, stored, sequence, coming)
   if request.isLatest then
-    refusal = replaceVersion(request, coming[1])
+    local followsPlain
+    refusal, followsPlain = replaceVersion(request, coming[1])
+    items = followsPlain and '2' .. sub(items, 2) or items
   else
-    refusal = behind > sequence and refusalOf(request, #coming / 2, bytesOf(coming, request.tag))
+    refusal = behind > sequence and refusalOf(request, #coming / 2, bytesOf(coming, request.tag), earlierBytes)
   end
   if refusal then
     for i = #coming, size + 1, -1 do

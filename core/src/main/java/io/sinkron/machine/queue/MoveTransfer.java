@@ -2,6 +2,7 @@ package io.sinkron.machine.queue;
 
 import io.sinkron.Answer;
 import io.sinkron.Bytes;
+import io.sinkron.Refusal;
 import io.sinkron.machine.queue.QueueReply.Description;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
@@ -21,11 +22,18 @@ import java.util.Set;
  * <p><b>Circles.</b> A job that always fails must not move between dead-letter queues forever. Each queue's settings
  * are at its own owner, so a change of settings can't check the others reliably. Instead each transfer of dead letters
  * follows the chain of dead-letter queues from the target on. If the chain leads back to the source, the messages stay
- * there until another dead-letter queue is set. Not thread-safe.
+ * there until another dead-letter queue is set.
+ *
+ * <p><b>Full queues.</b> Leaving messages count towards the bounds of their source. So a redrive and the dead letters of
+ * its target could each wait for the room that the other would free. Every such circle has a redrive out of a full
+ * queue. That redrive is an {@link QueueOp.Enqueue.Kind#EXCHANGE exchange}: it doesn't wait for its target's leaving
+ * messages. Not thread-safe.
  */
 final class MoveTransfer {
     /** The longest chain of dead-letter queues that is followed; a longer one counts as a circle. */
     private static final int MAX_CHAIN = 64;
+
+    private static final String FULL = "it is full";
 
     /**
      * A request that this node makes by itself of a queue at any owner.
@@ -35,12 +43,19 @@ final class MoveTransfer {
     record InternalRequest(String queue, QueueRequest request, MoveTransfer transfer) {}
 
     final String source;
-    private final List<Move> moves;
     private final int maxBytes;
     private final Bytes nonce;
     private final Set<String> chain = new LinkedHashSet<>();
+    private List<Move> moves;
     private List<String> sent = List.of();
     private long room;
+
+    /** The target's numbers; null if it doesn't exist, or hasn't answered yet. */
+    private QueueAnswer.Counted target;
+
+    private QueueOp.Enqueue.Kind kind = QueueOp.Enqueue.Kind.PLAIN;
+    private boolean isAskingSource;
+    private String obstacle = "";
 
     /**
      * @param moves moves to one target; at least one
@@ -66,13 +81,32 @@ final class MoveTransfer {
         return sent;
     }
 
-    /** Returns the first request; empty if nothing may move. */
-    Optional<InternalRequest> begin() {
-        return to().equals(source) ? Optional.empty() : look(to());
+    /** Returns why the transfer has ended without a move; empty if that is unknown, as when the target is away. */
+    String obstacle() {
+        return obstacle;
     }
 
-    /** Takes the target's description. Returns the next request; empty if no message may move now. */
-    Optional<InternalRequest> looked(Answer answer) {
+    /** Returns the messages that the obstacle keeps here, by their ids. */
+    List<String> refused() {
+        return moves.stream().map(Move::id).toList();
+    }
+
+    /** Returns the first request; empty if nothing may move. */
+    Optional<InternalRequest> begin() {
+        return to().equals(source) ? stop("it is the same queue") : Optional.of(describe(to()));
+    }
+
+    /** Takes any answer but that of a successful enqueue. Returns the next request; empty if no message may move now. */
+    Optional<InternalRequest> next(Answer answer) {
+        if (isAskingSource) {
+            isAskingSource = false;
+            return answer instanceof Description own ? exchange(own.counted()) : Optional.empty();
+        }
+        return sent.isEmpty() ? looked(answer) : refusedBy(answer);
+    }
+
+    /** Takes the description of the target, or of a later queue in its chain of dead-letter queues. */
+    private Optional<InternalRequest> looked(Answer answer) {
         boolean isTarget = chain.size() == 1;
         if (answer instanceof QueueAnswer.NoSuchQueue) {
             room = isTarget ? Long.MAX_VALUE : room;
@@ -81,34 +115,85 @@ final class MoveTransfer {
             return Optional.empty();
         }
         QueueAnswer.Counted counted = ((Description) answer).counted();
-        room = isTarget ? roomOf(counted) : room;
-        Optional<String> next = isOfDeadLetters() ? counted.settings().deadLetter() : Optional.empty();
-        if (room <= 0 || next.filter(source::equals).isPresent()) {
-            return Optional.empty();
+        if (isTarget) {
+            target = counted;
+            room = roomOf(counted, counted.moving());
+            if (!leaveOutTooLarge()) {
+                return stop("they are larger than its maxBytes of "
+                        + target.settings().maxBytes());
+            } else if (room <= 0) {
+                return full();
+            }
         }
-        boolean isEnd = next.isEmpty() || chain.contains(next.get());
-        return isEnd ? send() : chain.size() < MAX_CHAIN ? look(next.get()) : Optional.empty();
+        Optional<String> next = isOfDeadLetters() ? counted.settings().deadLetter() : Optional.empty();
+        if (next.isEmpty() || !next.get().equals(source) && chain.contains(next.get())) {
+            return send();
+        }
+        return next.get().equals(source) || chain.size() >= MAX_CHAIN
+                ? stop("the dead-letter queues form a circle")
+                : Optional.of(describe(next.get()));
     }
 
-    /**
-     * Takes the target's refusal. Returns an enqueue of half as many messages if they had too many bytes, since a
-     * description doesn't tell how many are free; empty if no message may move now.
-     */
-    Optional<InternalRequest> refused(Answer answer) {
-        room = sent.size() / 2;
-        return room > 0 && answer instanceof QueueAnswer.QueueFull full && full.maxBytes() > 0
-                ? send()
+    /** Lets the other messages pass those that can never fit into the target. Returns false if there are no others. */
+    private boolean leaveOutTooLarge() {
+        long most = target.settings().maxBytes();
+        List<Move> fitting = moves.stream()
+                .filter(move -> most == 0 || move.message().countedBytes() <= most)
+                .toList();
+        moves = fitting.isEmpty() ? moves : fitting;
+        return !fitting.isEmpty();
+    }
+
+    /** Tries half as many messages if they had too many bytes, since a description doesn't tell how many are free. */
+    private Optional<InternalRequest> refusedBy(Answer answer) {
+        if (answer instanceof QueueAnswer.QueueFull full && full.maxBytes() > 0 && sent.size() > 1) {
+            room = sent.size() / 2;
+            return send();
+        } else if (answer instanceof QueueAnswer.StateFull || answer.equals(QueueAnswer.QueueFull.OUT_OF_MEMORY)) {
+            return stop("the store of the queues is full");
+        }
+        // A cluster or a store below feature level 4 refuses an exchange as a bad request.
+        return answer instanceof QueueAnswer.QueueFull || answer instanceof Refusal.BadRequest && isExchange()
+                ? full()
                 : Optional.empty();
     }
 
-    private static long roomOf(QueueAnswer.Counted counted) {
-        long maxLength = counted.settings().maxLength();
-        return maxLength == 0 ? Long.MAX_VALUE : maxLength - counted.ready() - counted.delayed() - counted.inFlight();
+    private boolean isExchange() {
+        return kind == QueueOp.Enqueue.Kind.EXCHANGE;
     }
 
-    private Optional<InternalRequest> look(String queue) {
+    /** Handles a target without room. If an exchange might pass, it asks whether the source is full too. */
+    private Optional<InternalRequest> full() {
+        isAskingSource =
+                !isOfDeadLetters() && !isExchange() && target != null && target.moving() > 0 && roomOf(target, 0) > 0;
+        return isAskingSource ? Optional.of(describe(source)) : stop(FULL);
+    }
+
+    /** A source with a bound of bytes counts as full, because a description doesn't tell its bytes. */
+    private Optional<InternalRequest> exchange(QueueAnswer.Counted own) {
+        if (own.settings().maxBytes() == 0 && roomOf(own, own.moving()) > 0) {
+            return stop(FULL);
+        }
+        kind = QueueOp.Enqueue.Kind.EXCHANGE;
+        room = Math.min(roomOf(target, 0), target.moving());
+        return send();
+    }
+
+    private Optional<InternalRequest> stop(String reason) {
+        obstacle = reason;
+        return Optional.empty();
+    }
+
+    /** Returns how many more messages a queue takes if so many of its leaving ones count. */
+    private static long roomOf(QueueAnswer.Counted counted, long leaving) {
+        long maxLength = counted.settings().maxLength();
+        long staying = counted.ready() + counted.delayed() - counted.moving() + counted.inFlight();
+        return maxLength == 0 ? Long.MAX_VALUE : maxLength - staying - leaving;
+    }
+
+    private InternalRequest describe(String queue) {
         chain.add(queue);
-        return Optional.of(new InternalRequest(queue, new QueueRequest.Describe(), this));
+        return new InternalRequest(queue, new QueueRequest.Describe(), this);
     }
 
     private Optional<InternalRequest> send() {
@@ -124,7 +209,7 @@ final class MoveTransfer {
             messages.add(move.message());
         }
         sent = List.copyOf(ids);
-        QueueOp enqueue = new QueueOp.Enqueue(messages, Optional.empty(), nonce);
+        QueueOp enqueue = new QueueOp.Enqueue(messages, Optional.empty(), nonce, kind);
         return Optional.of(new InternalRequest(to(), new QueueRequest.Operate(enqueue), this));
     }
 }

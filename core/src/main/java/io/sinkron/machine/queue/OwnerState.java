@@ -37,6 +37,12 @@ final class OwnerState {
     /** How long the answer to a request that moved messages waits for their arrival at the other queue. */
     private static final long MOVE_HOLD_NANOS = 1_000 * MILLISECOND;
 
+    /** How long a target must refuse messages before that is reported. A consumer may be about to make room. */
+    private static final long STUCK_NANOS = 3_000 * MILLISECOND;
+
+    /** The effects that the owner hasn't handed to the broker yet. */
+    final List<QueueEffect> out = new ArrayList<>();
+
     private final QueueBrokerOptions options;
     private final Timers<Work> works = new Timers<>();
     private final Timers<OwnedQueue> queues = new Timers<>();
@@ -135,6 +141,7 @@ final class OwnerState {
      */
     void endRound(OwnedQueue queue, long now) {
         queue.movesBehind = "";
+        noteObstacle(queue, now);
         if (queue.hasMoved) {
             queue.idleRounds = 0;
         } else {
@@ -145,6 +152,56 @@ final class OwnerState {
             releaseHolding(queue);
         }
         queue.hasMoved = false;
+    }
+
+    private void noteObstacle(OwnedQueue queue, long now) {
+        if (queue.obstacle.isEmpty()) {
+            notStuck(queue);
+        } else if (!queue.isRefused) {
+            queue.isRefused = true;
+            queue.refusedSince = now;
+        } else if (now - queue.refusedSince >= STUCK_NANOS) {
+            report(queue, queue.obstacle);
+        }
+        queue.obstacle = "";
+    }
+
+    private void notStuck(OwnedQueue queue) {
+        queue.isRefused = false;
+        queue.obstacle = "";
+        report(queue, "");
+    }
+
+    private void report(OwnedQueue queue, String obstacle) {
+        if (!obstacle.equals(queue.reportedObstacle)) {
+            queue.reportedObstacle = obstacle;
+            out.add(new QueueEffect.Stuck(queue.name, obstacle));
+        }
+    }
+
+    /** Notes that this owner has no messages of the queue to move. */
+    void endMoves(OwnedQueue queue) {
+        queue.hasMoves = false;
+        notStuck(queue);
+        releaseHolding(queue);
+    }
+
+    /**
+     * Takes a transfer that its target has refused. Its messages are discarded if the answer of a purge is waiting,
+     * and count in that answer.
+     */
+    void refused(OwnedQueue queue, MoveTransfer transfer, long now) {
+        for (Work work : queue.holding) {
+            if (!work.isFinished() && work.answer instanceof QueueAnswer.Purged purged) {
+                queue.arrived = transfer.refused();
+                queue.hasMoved = true;
+                work.answer = new QueueAnswer.Purged(purged.count() + queue.arrived.size());
+                armHold(work, now);
+                return;
+            }
+        }
+        queue.obstacle = (transfer.isOfDeadLetters() ? "dead letters" : "redriven messages") + " that can't move to '"
+                + transfer.to() + "': " + transfer.obstacle();
     }
 
     /** Asks all targets again at once, because a change may allow them to accept messages. */
@@ -158,6 +215,10 @@ final class OwnerState {
         work.answer = answer;
         work.stage = Stage.HOLDING;
         queue.holding.add(work);
+        armHold(work, now);
+    }
+
+    private void armHold(Work work, long now) {
         long until = now + MOVE_HOLD_NANOS;
         work.timer = works.reschedule(work.timer, work.deadline - until < 0 ? work.deadline : until, work);
     }
@@ -282,6 +343,7 @@ final class OwnerState {
             REQUEST,
             WAKE,
             COUNT_DELIVERIES,
+            READ_SETTINGS,
             TAKE_MOVES
         }
 
@@ -336,7 +398,21 @@ final class OwnerState {
         /** The number of consecutive rounds in which no target has taken a message. */
         int idleRounds;
 
-        /** Moved messages that have arrived and must still be removed here. */
+        /** Why a target has refused messages in this round; empty if none has. */
+        String obstacle = "";
+
+        /** Whether each round since {@link #refusedSince} has had an obstacle. */
+        boolean isRefused;
+
+        long refusedSince;
+
+        /** The obstacle of the last {@link QueueEffect.Stuck}. */
+        String reportedObstacle = "";
+
+        /** Whether the owner must read the queue's settings, to create the dead-letter queue that they name. */
+        boolean isDeadLetterQueueDue;
+
+        /** Moved messages that have arrived, or that a purge discards. They must still be removed here. */
         List<String> arrived = List.of();
 
         /** Finished requests whose answers wait for the moves. */

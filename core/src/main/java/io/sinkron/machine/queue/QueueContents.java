@@ -133,6 +133,12 @@ final class QueueContents {
                         .orElse(null);
     }
 
+    /** Whether the group of a version has a message that is no version. */
+    boolean hasPlainMember(StoredMessage version) {
+        Group group = groupOf(version);
+        return group.members.size() > group.versions.size();
+    }
+
     /** Whether a message is a version, and its group has a later one. */
     boolean isReplaced(StoredMessage message) {
         return message.isVersion && groupOf(message).versions.stream().anyMatch(v -> v.sequence > message.sequence);
@@ -812,7 +818,7 @@ final class QueueContents {
         }
 
         /** Returns the sequence in a message's id; 0, which no message has, for any other text. */
-        private static long sequenceOf(String id) {
+        static long sequenceOf(String id) {
             String[] parts = id.split("-", 3);
             try {
                 return parts.length < 3 ? 0 : Long.parseLong(parts[1], Character.MAX_RADIX);

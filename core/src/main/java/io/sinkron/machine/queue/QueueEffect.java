@@ -30,4 +30,11 @@ public sealed interface QueueEffect {
 
     /** Reports that this node has claimed the queue in this epoch and serves it from now on; only for listeners. */
     record Moved(String queue, long epoch) implements QueueEffect {}
+
+    /**
+     * Reports that another queue has kept refusing this queue's leaving messages, or that this has ended.
+     *
+     * @param obstacle names the other queue and the reason; empty at the end
+     */
+    record Stuck(String queue, String obstacle) implements QueueEffect {}
 }

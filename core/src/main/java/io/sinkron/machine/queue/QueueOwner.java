@@ -71,7 +71,6 @@ final class QueueOwner {
     private final LinkedHashMap<String, OwnedQueue> queues = new LinkedHashMap<>();
     private final Map<Long, OwnedQueue> underWay = new HashMap<>();
     private final LinkedHashSet<OwnedQueue> dirty = new LinkedHashSet<>();
-    private final List<QueueEffect> out = new ArrayList<>();
     private final ArrayDeque<Ended> ended = new ArrayDeque<>();
     private View view = View.EMPTY;
     private Ring ring;
@@ -235,8 +234,18 @@ final class QueueOwner {
         ended.forEach(end -> returnDeliveries(queue, end.consumer));
     }
 
-    /** Takes the cluster's feature level. */
+    /**
+     * Takes the cluster's feature level. The rules of a higher one may let a waiting consumer have a message, and they
+     * create dead-letter queues. A node without a lease may only be replaying an old rise, and creates none.
+     */
     void level(int level) {
+        if (level > batches.level) {
+            for (OwnedQueue queue : queues.values()) {
+                queue.isSweepDue = true;
+                queue.isDeadLetterQueueDue = isLeaseValid;
+                dirty.add(queue);
+            }
+        }
         batches.level = level;
     }
 
@@ -305,7 +314,7 @@ final class QueueOwner {
         queue.pending.clear();
         // A consumer in a running call to the store may still get messages, so it ends with the answer.
         parked.stream().filter(work -> work.stage == Stage.PARKED).forEach(work -> state.finishMoved(work, epoch));
-        state.releaseHolding(queue);
+        state.endMoves(queue);
         queue.transfer = null;
     }
 
@@ -313,8 +322,8 @@ final class QueueOwner {
 
     /** Begins the due calls to the store. */
     void flush(List<QueueEffect> effects) {
-        effects.addAll(out);
-        out.clear();
+        effects.addAll(state.out);
+        state.out.clear();
         Iterator<OwnedQueue> next = dirty.iterator();
         while (isLeaseValid && next.hasNext() && underWay.size() < options.maxStoreCalls()) {
             OwnedQueue queue = next.next();
@@ -359,7 +368,7 @@ final class QueueOwner {
             }
             apply(queue, steps.get(i), given.get(i), now);
             if (steps.get(i).purpose() == Purpose.CLAIM && !queue.isReleased) {
-                out.add(new QueueEffect.Moved(queue.name, queue.claim));
+                state.out.add(new QueueEffect.Moved(queue.name, queue.claim));
                 // A sweep follows each claim. No delivery is open if nothing is due.
                 if (given.get(i + 1) instanceof QueueAnswer.Swept swept && swept.nextDueMillis() >= 0) {
                     returnEnded(queue, now);
@@ -557,8 +566,7 @@ final class QueueOwner {
             queue.arrived = transfer.sent();
             queue.hasMoved = true;
         } else {
-            Optional<InternalRequest> next =
-                    transfer.sent().isEmpty() ? transfer.looked(answer) : transfer.refused(answer);
+            Optional<InternalRequest> next = transfer.next(answer);
             if (next.isPresent()) {
                 state.send(next.get());
                 return;
@@ -580,6 +588,8 @@ final class QueueOwner {
             answered(queue, step.work(), answer, now);
         } else if (answer instanceof QueueAnswer.Swept swept) {
             swept(queue, swept, now);
+        } else if (step.purpose() == Purpose.READ_SETTINGS) {
+            createDeadLetterQueue(queue, answer);
         } else if (answer instanceof QueueAnswer.Counted counted) {
             if (counted.inFlight() == 0) {
                 state.nothingDelivered(queue);
@@ -591,11 +601,19 @@ final class QueueOwner {
         } else if (step.purpose() == Purpose.FORGET_MOVES) {
             queue.arrived = List.of();
         } else if (answer instanceof QueueAnswer.NoSuchQueue) {
-            queue.hasMoves = false;
-            state.releaseHolding(queue);
+            state.endMoves(queue);
             state.due(queue, -1, now);
         } else if (step.purpose() != Purpose.SETTLE) {
             throw new InvariantViolation("the store answered " + answer + " to " + step.operation());
+        }
+    }
+
+    private void createDeadLetterQueue(OwnedQueue queue, QueueAnswer answer) {
+        queue.isDeadLetterQueueDue = false;
+        if (answer instanceof QueueAnswer.Counted counted) {
+            counted.settings()
+                    .deadLetter()
+                    .ifPresent(name -> state.send(new InternalRequest(name, QueueRequest.CREATE, null)));
         }
     }
 
@@ -677,8 +695,7 @@ final class QueueOwner {
             queue.transfer = transfer;
             transfer.begin().ifPresentOrElse(state::send, () -> nextTarget(queue, now));
         } else if (queue.movesBehind.isEmpty()) {
-            queue.hasMoves = false;
-            state.releaseHolding(queue);
+            state.endMoves(queue);
         } else {
             state.endRound(queue, now);
         }
@@ -688,6 +705,9 @@ final class QueueOwner {
     private void nextTarget(OwnedQueue queue, long now) {
         MoveTransfer transfer = queue.transfer;
         queue.transfer = null;
+        if (!transfer.obstacle().isEmpty()) {
+            state.refused(queue, transfer, now);
+        }
         if (transfer.isOfDeadLetters()) {
             state.endRound(queue, now);
         } else {
@@ -720,6 +740,11 @@ final class QueueOwner {
             state.beginRound(queue);
         } else if (answer instanceof QueueAnswer.Configured) {
             state.beginRound(queue);
+        } else if (answer instanceof QueueAnswer.Purged && isPurge(work) && queue.hasMoves) {
+            // The purge also discards what the targets refuse, so a whole round must follow the present one.
+            startsMoves = true;
+            queue.hasMoved = true;
+            state.beginRound(queue);
         } else if (answer instanceof QueueAnswer.Purged) {
             noteDelayed(queue, work, now);
         } else if (answer instanceof QueueAnswer.Extended) {
@@ -736,6 +761,10 @@ final class QueueOwner {
         } else {
             state.finish(work, RequestRules.answerOf(work.request, work.maybeDone, answer));
         }
+    }
+
+    private static boolean isPurge(Work work) {
+        return work.request instanceof QueueRequest.Operate operate && operate.operation() instanceof QueueOp.Purge;
     }
 
     /** Notes when a message that was returned or rescheduled with a delay is due. */
@@ -859,6 +888,9 @@ final class QueueOwner {
             }
             if (!queue.arrived.isEmpty()) {
                 steps.add(new Step(Purpose.FORGET_MOVES, new QueueOp.ForgetMoves(queue.arrived), null));
+            }
+            if (queue.isDeadLetterQueueDue) {
+                steps.add(new Step(Purpose.READ_SETTINGS, new QueueOp.Stats(), null));
             }
             addSettled(queue, steps);
             addRequests(queue, steps);

@@ -1,10 +1,14 @@
 package io.sinkron.machine.queue;
 
 import io.sinkron.Bytes;
+import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.QueueOp;
 
 /** A client's request to a queue, at any node. Immutable. */
 public sealed interface QueueRequest {
+    /** Creates a queue with the default settings, unless it exists. */
+    QueueRequest CREATE = new Operate(new QueueOp.Configure(QueueSettings.DEFAULT, true));
+
     /**
      * Whether the request certainly stores new messages and does nothing else. An enqueue with a client's key or dedup
      * ids may repeat an earlier one. It then gets the first one's answer, which only the store knows.

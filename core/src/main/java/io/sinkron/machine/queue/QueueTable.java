@@ -67,7 +67,8 @@ import java.util.Set;
  *
  * <p><b>Versions.</b> The message of a {@code LATEST} enqueue is a version of its group. The enqueue removes the
  * group's version that is ready or delayed. Where the rules below make a version ready or delayed after a delivery, it
- * is removed instead if its group has a later version. A moving message is no version.
+ * is removed instead if its group has a later version. A moving message is no version. The enqueue's item says whether
+ * the group has a message that is no version.
  *
  * <p><b>Sweep</b> changes at most {@code limit} messages, in this order:
  *
@@ -159,7 +160,7 @@ import java.util.Set;
  *       answers {@code QueueFull} and changes nothing. So it does if the {@link NewMessage#countedBytes} of all of them
  *       would exceed a {@code maxBytes} other than 0. A moving message counts as it was sent, but not for an
  *       {@code EXCHANGE}. A replaced version doesn't count, and a bound refuses no replacement that doesn't add to its
- *       sum.
+ *       sum. From feature level 4 on the answer names {@code maxBytes} if the new messages alone exceed it.
  *   <li>If there are other messages, and the replicated state has reached its budget, it answers {@code StateFull} and
  *       changes nothing. So does a {@code Configure} that would create the queue. {@link QueueTables} exempts moves.
  *       A version that counts no more bytes than the one it replaces is stored as well.
@@ -271,6 +272,11 @@ public final class QueueTable extends ImageElement<QueueTable> {
     /** Refuses all epochs below this one, as a claim does. */
     void fence(long lowestEpoch) {
         epoch = Math.max(epoch, lowestEpoch);
+    }
+
+    /** Returns the sequence in a message's id; 0, which no message has, for any other text. */
+    public static long sequenceOf(String id) {
+        return MovingMessages.sequenceOf(id);
     }
 
     /** Whether an enqueue brings messages from another queue. The enqueues of clients are remembered, so none is. */
@@ -579,7 +585,8 @@ public final class QueueTable extends ImageElement<QueueTable> {
         boolean countsMoving = op.kind() != QueueOp.Enqueue.Kind.EXCHANGE;
         long length = contents.size() + (countsMoving ? moving.size() : 0L);
         long bytes = contents.countedBytes() + (countsMoving ? moving.countedBytes() : 0);
-        if (more > 0 && maxLength > 0 && length + more > maxLength) {
+        boolean isTooLarge = level >= FeatureLevel.V4 && maxBytes > 0 && moreBytes > maxBytes;
+        if (more > 0 && maxLength > 0 && length + more > maxLength && !isTooLarge) {
             return new QueueAnswer.QueueFull(maxLength);
         }
         if (moreBytes > 0 && maxBytes > 0 && bytes + moreBytes > maxBytes) {
@@ -630,7 +637,7 @@ public final class QueueTable extends ImageElement<QueueTable> {
         }
         contents.add(stored);
         message.dedupId().ifPresent(dedupId -> memory.addId(dedupId, id, now));
-        return new QueueAnswer.Enqueued.Item(id, false);
+        return new QueueAnswer.Enqueued.Item(id, false, isVersion && contents.hasPlainMember(stored));
     }
 
     private static long expiry(long now, long ttlMillis, long retentionMillis) {

@@ -1,6 +1,7 @@
 package io.sinkron.node.stores;
 
 import io.sinkron.Answer;
+import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.NodeEvent;
@@ -247,11 +248,22 @@ final class QueueAdapter implements Service {
                 stores.askLog(direct.command(), (answer, at) -> broker.applied(direct.number(), answer, at), now);
             } else if (effect instanceof QueueEffect.Moved moved) {
                 outputs.publish(new NodeEvent.QueueMoved(moved.queue(), self, moved.epoch()));
+            } else if (effect instanceof QueueEffect.Stuck stuck) {
+                report(stuck);
             } else {
                 throw new InvariantViolation("no rule for " + effect.getClass().getName());
             }
         }
         return !effects.isEmpty();
+    }
+
+    private void report(QueueEffect.Stuck stuck) {
+        if (stuck.obstacle().isEmpty()) {
+            outputs.resolve(FindingCode.MESSAGES_STUCK, stuck.queue());
+        } else {
+            outputs.report(FindingCode.MESSAGES_STUCK.finding(
+                    stuck.queue(), "the queue '" + stuck.queue() + "' has " + stuck.obstacle()));
+        }
     }
 
     private void ask(QueueEffect.Store store, long now) {

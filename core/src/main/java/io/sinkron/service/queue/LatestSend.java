@@ -1,15 +1,20 @@
 package io.sinkron.service.queue;
 
+import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.Durability;
+import io.sinkron.machine.cache.CacheAnswer;
 import io.sinkron.machine.cache.CacheAnswer.Updated;
 import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.cache.CacheRequest.Updater;
 import io.sinkron.machine.cache.CacheRequest.Updater.Change;
 import io.sinkron.machine.cache.CacheRequest.Updater.Present;
+import io.sinkron.machine.queue.QueueRequest;
+import io.sinkron.machine.queue.QueueTable;
 import io.sinkron.node.Call;
 import io.sinkron.runtime.Failures;
+import io.sinkron.service.Calls;
 import io.sinkron.service.Operation;
 import io.sinkron.service.Refusals;
 import io.sinkron.spi.NewMessage;
@@ -25,7 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One call of {@code sendLatest}. A line of the cache names the last message of its key.
+ * One call of {@code sendLatest}. Where the store can't replace a message by itself, a line of the cache names the last
+ * message of its key:
  *
  * <ol>
  *   <li>The call writes the line. The version of that write is its ticket.
@@ -45,7 +51,7 @@ final class LatestSend {
     private static final long NO_TICKET = 0;
     private static final Logger LOG = LoggerFactory.getLogger(LatestSend.class);
 
-    private final Queues queues;
+    private final Calls calls;
     private final String queue;
     private final NewMessage message;
     private final Operation<String> call;
@@ -83,8 +89,8 @@ final class LatestSend {
     }
 
     /** @param message has the key as its group, and the quiet time as its delay */
-    LatestSend(Queues queues, String queue, NewMessage message, Operation<String> call) {
-        this.queues = queues;
+    LatestSend(Calls calls, String queue, NewMessage message, Operation<String> call) {
+        this.calls = calls;
         this.queue = queue;
         this.message = message;
         this.call = call;
@@ -92,19 +98,43 @@ final class LatestSend {
         this.ttlMillis = Math.min(message.delayMillis() + LINGER_MILLIS, CacheConfig.MAX_TTL_MILLIS);
     }
 
-    /** Takes all steps. Returns the application's side of the call, which ends with the message's id. */
-    CompletableFuture<String> start() {
+    /** Sends the message. The stage ends with any answer. */
+    CompletableFuture<Answer> enqueue(QueueOp.Enqueue.Kind kind) {
+        return ask(new QueueOp.Enqueue(
+                List.of(message), Optional.of(QueueOp.Remember.BY_NONCE), Sends.nonce(calls), kind));
+    }
+
+    /** Returns the stored message in the answer of {@link #enqueue}, or throws its refusal. */
+    QueueAnswer.Enqueued.Item itemOf(Answer answer) {
+        return Sends.stored(answer, List.of(message)).get(0);
+    }
+
+    /** Takes all four steps. The stage ends with the message's id. */
+    CompletableFuture<String> withLine() {
         // A cache that is away must leave the send its time.
         CompletableFuture<Updated> ticket = update(NO_TICKET, "", call.leftNanos() / 2);
-        return call.endWith(ticket.handle((written, failure) -> true).thenCompose(ended -> send(ticket)))
-                .future();
+        return ticket.handle((written, failure) -> true).thenCompose(ended -> send(ticket));
+    }
+
+    /** Cancels the message that the line names, if it was stored before the one of this id. The stage ends with that id. */
+    CompletableFuture<String> cancelEarlier(String id) {
+        return call.ask(
+                        (number, deadline) -> new Call.Cache(number, deadline, new CacheRequest.Get(line)),
+                        call.leftNanos() / 2,
+                        answer -> answer instanceof CacheAnswer.NoSuchKey
+                                ? Last.NONE
+                                : Last.of(Optional.of(Refusals.expect(answer, CacheAnswer.Value.class)
+                                        .value())))
+                .thenCompose(
+                        last -> cancel(QueueTable.sequenceOf(last.id()) < QueueTable.sequenceOf(id) ? last.id() : ""))
+                .thenApply(done -> id)
+                .exceptionally(failure -> warned(failure, id));
     }
 
     /** @param ticket has ended, perhaps with a failure */
     private CompletableFuture<String> send(CompletableFuture<Updated> ticket) {
-        QueueOp enqueue = queues.enqueueOf(List.of(message), QueueOp.Remember.BY_NONCE);
-        return queues.step(call, queue, enqueue, QueueAnswer.Enqueued.class).thenCompose(stored -> {
-            String id = stored.items().get(0).id();
+        return enqueue(QueueOp.Enqueue.Kind.PLAIN).thenCompose(answer -> {
+            String id = itemOf(answer).id();
             return ticket.thenCompose(written -> replace(written.version(), id))
                     .thenApply(done -> id)
                     .exceptionally(failure -> warned(failure, id));
@@ -112,14 +142,25 @@ final class LatestSend {
     }
 
     private CompletableFuture<Boolean> replace(long ticket, String id) {
-        return update(ticket, id, Long.MAX_VALUE).thenCompose(updated -> {
-            String outdated = Last.of(updated.value()).outdated();
-            if (outdated.isEmpty()) {
-                return CompletableFuture.completedFuture(false);
-            }
-            QueueOp cancel = new QueueOp.Reschedule(outdated, QueueOp.Reschedule.CANCEL);
-            return queues.step(call, queue, cancel, QueueAnswer.Purged.class).thenApply(found -> found.count() > 0);
-        });
+        return update(ticket, id, Long.MAX_VALUE)
+                .thenCompose(updated -> cancel(Last.of(updated.value()).outdated()));
+    }
+
+    /** @param id empty for no message */
+    private CompletableFuture<Boolean> cancel(String id) {
+        return id.isEmpty()
+                ? CompletableFuture.completedFuture(false)
+                : ask(new QueueOp.Reschedule(id, QueueOp.Reschedule.CANCEL))
+                        .thenApply(answer -> Refusals.expect(answer, QueueAnswer.Purged.class)
+                                        .count()
+                                > 0);
+    }
+
+    private CompletableFuture<Answer> ask(QueueOp operation) {
+        return call.ask(
+                (number, deadline) -> new Call.Queue(number, deadline, queue, new QueueRequest.Operate(operation)),
+                Long.MAX_VALUE,
+                answer -> answer);
     }
 
     private CompletableFuture<Updated> update(long ticket, String id, long longestNanos) {

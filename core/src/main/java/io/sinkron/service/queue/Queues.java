@@ -32,7 +32,6 @@ import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueAnswer.Acked;
 import io.sinkron.spi.QueueAnswer.Delivery;
-import io.sinkron.spi.QueueAnswer.Enqueued;
 import io.sinkron.spi.QueueAnswer.Enqueued.Item;
 import io.sinkron.spi.QueueAnswer.Extended;
 import io.sinkron.spi.QueueAnswer.Returned;
@@ -60,17 +59,18 @@ public final class Queues implements QueueService, ClientQueues {
     private static final long MAX_LIST_BYTES = 4 << 20;
 
     private static final int QUEUE_BYTES = 300;
-    private static final int NONCE_BYTES = 16;
     private static final long RETRY_MILLIS = 200;
 
     private final Calls calls;
     private final Supplier<Ring> ring;
+    private final LatestSends latest;
     private volatile SendObserver observer;
 
     /** @param ring of the present view */
     public Queues(Calls calls, Supplier<Ring> ring) {
         this.calls = calls;
         this.ring = ring;
+        this.latest = new LatestSends(calls);
     }
 
     @Override
@@ -79,11 +79,21 @@ public final class Queues implements QueueService, ClientQueues {
         Operation<QueueSettings> call = calls.begin(options);
         return call.endWith(call.ask(to(queue, new QueueRequest.Describe()), Long.MAX_VALUE, Queues::settingsIn)
                         .thenCompose(before -> step(call, queue, configure, QueueAnswer.Configured.class)
-                                .thenApply(done -> {
+                                .thenCompose(done -> {
                                     LostSettings.warn(queue, before, settings);
-                                    return done.settings();
+                                    return withDeadLetterQueue(call, done.settings());
                                 })))
                 .future();
+    }
+
+    /**
+     * Creates the dead-letter queue of new settings unless it exists, and returns the settings. They are in force even
+     * if this step is refused or late, and the first dead letter creates the queue then.
+     */
+    private static CompletableFuture<QueueSettings> withDeadLetterQueue(Operation<?> call, QueueSettings settings) {
+        return settings.deadLetter()
+                .map(name -> call.ask(to(name, QueueRequest.CREATE), call.leftNanos() / 2, anyAnswer -> settings))
+                .orElseGet(() -> CompletableFuture.completedFuture(settings));
     }
 
     /** Reads a queue's settings, and writes them back with a change. The caller keeps other changes out. */
@@ -92,8 +102,12 @@ public final class Queues implements QueueService, ClientQueues {
                 () -> calls.call(to(queue, new QueueRequest.Describe()), CallOptions.DEFAULT, Queues::settingsIn));
         QueueOp configure =
                 new QueueOp.Configure(Objects.requireNonNull(change.apply(before), "the change returned null"));
-        return Blocking.join(() -> operate(queue, configure, CallOptions.DEFAULT, QueueAnswer.Configured.class))
-                .settings();
+        return Blocking.join(() -> {
+            Operation<QueueSettings> call = calls.begin(CallOptions.DEFAULT);
+            return call.endWith(step(call, queue, configure, QueueAnswer.Configured.class)
+                            .thenCompose(done -> withDeadLetterQueue(call, done.settings())))
+                    .future();
+        });
     }
 
     private static QueueSettings settingsIn(Answer description) {
@@ -103,7 +117,7 @@ public final class Queues implements QueueService, ClientQueues {
     }
 
     /** Makes an operation on a queue as the next step of a call. */
-    <T> CompletableFuture<T> step(Operation<?> call, String queue, QueueOp operation, Class<T> type) {
+    private static <T> CompletableFuture<T> step(Operation<?> call, String queue, QueueOp operation, Class<T> type) {
         return call.ask(
                 to(queue, new QueueRequest.Operate(operation)),
                 Long.MAX_VALUE,
@@ -155,20 +169,16 @@ public final class Queues implements QueueService, ClientQueues {
         QueueOp.Remember remember = options.idempotencyKey()
                 .map(key -> new QueueOp.Remember(key, Calls.fingerprint("enqueue", queue, describe(messages))))
                 .orElse(QueueOp.Remember.BY_NONCE);
-        QueueOp operation = enqueueOf(messages, remember);
+        QueueOp operation = new QueueOp.Enqueue(messages, Optional.of(remember), Sends.nonce(calls));
         return calls.call(
                 to(queue, new QueueRequest.Operate(operation)),
                 options,
-                answer -> result.apply(Refusals.expect(answer, Enqueued.class).items()));
+                answer -> result.apply(Sends.stored(answer, messages)));
     }
 
-    QueueOp enqueueOf(List<NewMessage> messages, QueueOp.Remember remember) {
-        return new QueueOp.Enqueue(messages, Optional.of(remember), nonce());
-    }
-
-    /** Begins a call of several {@linkplain #step steps}. */
-    <T> Operation<T> begin(Duration timeout) {
-        return calls.begin(timeout);
+    /** @param message has the key as its group, and the quiet time as its delay */
+    CompletableFuture<String> sendLatest(String queue, NewMessage message, Duration timeout) {
+        return latest.send(queue, message, timeout);
     }
 
     private static String describe(List<NewMessage> messages) {
@@ -183,12 +193,6 @@ public final class Queues implements QueueService, ClientQueues {
             text.append(message.ttlMillis()).append(message.dedupId()).append(message.group());
         }
         return text.toString();
-    }
-
-    private Bytes nonce() {
-        byte[] nonce = new byte[NONCE_BYTES];
-        calls.platform().random().nextBytes(nonce);
-        return Bytes.wrap(nonce);
     }
 
     @Override

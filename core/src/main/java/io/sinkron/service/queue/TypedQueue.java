@@ -95,9 +95,7 @@ public final class TypedQueue<T> implements MessageQueue<T> {
             Arguments.bytes("key", key, 1, Limits.MAX_ID_BYTES);
             Arguments.millis("quiet", quiet, 0, QueueSettings.MAX_DELAY_MILLIS);
             Message<T> message = Message.of(value).group(key).delay(quiet);
-            return new LatestSend(
-                            queues, name, encoded(send, message, CallOptions.DEFAULT), queues.begin(options.timeout()))
-                    .start();
+            return queues.sendLatest(name, encoded(send, message, CallOptions.DEFAULT), options.timeout());
         });
     }
 

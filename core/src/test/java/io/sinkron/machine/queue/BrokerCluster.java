@@ -94,6 +94,9 @@ final class BrokerCluster {
     final List<StoreWitness> witnesses = new ArrayList<>();
     final List<QueueEffect.Moved> moved = new ArrayList<>();
 
+    /** The last reported obstacle of each queue. */
+    final Map<String, String> obstacles = new TreeMap<>();
+
     /** The number of calls to the store for each queue, and for each queue and node. */
     final Map<String, Integer> storeCalls = new TreeMap<>();
 
@@ -290,6 +293,8 @@ final class BrokerCluster {
             host.ended.put(done.call(), done.answer());
         } else if (effect instanceof QueueEffect.Moved claim) {
             moved.add(claim);
+        } else if (effect instanceof QueueEffect.Stuck report) {
+            obstacles.put(report.queue(), report.obstacle());
         }
     }
 

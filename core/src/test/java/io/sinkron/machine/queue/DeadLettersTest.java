@@ -154,6 +154,94 @@ class DeadLettersTest extends BrokerScenario {
         assertEquals(new QueueAnswer.QueueFull(4), cluster.await(other, "jobs", enqueue("doesn't")));
     }
 
+    private void redrive(String from, String to) {
+        cluster.await(other, from, operate(new QueueOp.Redrive(to, 0)));
+    }
+
+    private QueueAnswer purge(String queue) {
+        return (QueueAnswer) cluster.await(other, queue, operate(new QueueOp.Purge()));
+    }
+
+    @Test
+    void aRedriveAndTheDeadLettersOfItsTargetPassEachOther() {
+        configure("dlq", 0, null, 5);
+        configure("jobs", 1, "dlq", 5);
+        enqueue("dlq", 5);
+        enqueue("jobs", 5);
+        failAll("jobs");
+        redrive("dlq", "jobs");
+        cluster.runFor(LONG);
+        assertEquals(List.of(5L, 0L, 0L), counts("jobs"));
+        assertEquals(List.of(5L, 0L, 0L), counts("dlq"));
+    }
+
+    @Test
+    void redrivesInACircleOfFullQueuesPassEachOther() {
+        List<String> queues = List.of("a", "b", "c");
+        for (String queue : queues) {
+            configure(queue, 0, null, 3);
+            enqueue(queue, 3);
+        }
+        for (int i = 0; i < 3; i++) {
+            cluster.call(other, queues.get(i), operate(new QueueOp.Redrive(queues.get((i + 1) % 3), 0)), 5_000);
+        }
+        cluster.runFor(2 * LONG);
+        queues.forEach(queue -> assertEquals(List.of(3L, 0L, 0L), counts(queue), queue));
+    }
+
+    @Test
+    void aRedriveOutOfAQueueWithRoomRespectsTheWholeBoundOfItsTarget() {
+        configure("dlq", 0, null, 1);
+        configure("jobs", 1, "dlq", 5);
+        enqueue("dlq", 1);
+        enqueue("jobs", 5);
+        failAll("jobs");
+        enqueue("archive", 50);
+        redrive("archive", "jobs");
+        cluster.runFor(LONG);
+        assertEquals(List.of(0L, 5L, 5L), counts("jobs"));
+        assertEquals("redriven messages that can't move to 'jobs': it is full", cluster.obstacles.get("archive"));
+    }
+
+    @Test
+    void aPurgeDiscardsTheMessagesThatCannotMoveAndEndsTheirReport() {
+        configure("dlq", 0, null, 10);
+        configure("jobs", 1, "dlq", 0);
+        enqueue("jobs", 200);
+        failAll("jobs");
+        enqueue("jobs", 2);
+        assertEquals(Map.of(), cluster.obstacles, "a consumer may be about to make room");
+        cluster.runFor(LONG);
+        assertEquals("dead letters that can't move to 'dlq': it is full", cluster.obstacles.get("jobs"));
+        assertEquals(new QueueAnswer.Purged(192), purge("jobs"));
+        assertEquals(List.of(0L, 0L, 0L), counts("jobs"));
+        assertEquals(List.of(10L, 0L, 0L), counts("dlq"));
+        assertEquals("", cluster.obstacles.get("jobs"));
+    }
+
+    @Test
+    void aPurgeLetsTheMessagesArriveThatCanMove() {
+        enqueue("dlq", 300);
+        cluster.call(other, "dlq", operate(new QueueOp.Redrive("jobs", 0)), 5_000);
+        assertEquals(new QueueAnswer.Purged(0), purge("dlq"));
+        cluster.runFor(LONG);
+        assertEquals(List.of(300L, 0L, 0L), counts("jobs"));
+    }
+
+    @Test
+    void aDeadLetterThatCanNeverFitHoldsUpNoOther() {
+        cluster.await(other, "dlq", operate(new QueueOp.Configure(QueueSettings.DEFAULT.maxBytes(2_000))));
+        configure("jobs", 1, "dlq", 0);
+        cluster.await(other, "jobs", enqueue("x".repeat(2_000), "small"));
+        failAll("jobs");
+        cluster.runFor(LONG);
+        assertEquals(List.of(1L, 0L, 0L), counts("dlq"));
+        assertEquals(
+                "dead letters that can't move to 'dlq': they are larger than its maxBytes of 2000",
+                cluster.obstacles.get("jobs"));
+        assertEquals(new QueueAnswer.Purged(1), purge("jobs"));
+    }
+
     @Test
     void aFullTargetDoesNotBlockOtherTargets() {
         configure("dlq", 0, null, 1);
@@ -179,6 +267,7 @@ class DeadLettersTest extends BrokerScenario {
         enqueue("a", 1);
         assertEndsAfter(6, "a", "b");
         assertEquals(List.of(0L, 1L, 1L), counts("a"));
+        assertTrue(cluster.obstacles.get("a").endsWith("form a circle"));
         configure("a", 3, "graveyard", 0);
         cluster.runFor(20);
         assertEquals(List.of(1L, 0L, 0L), counts("graveyard"));

@@ -357,6 +357,9 @@ final class NaiveQueue {
             }
             within.add(id);
         }
+        if (isLevelFour && settings.maxBytes() > 0 && bytes(after) - bytes(before) > settings.maxBytes()) {
+            return new QueueAnswer.QueueFull(0, settings.maxBytes());
+        }
         if (settings.maxLength() > 0 && after.size() > Math.max(before.size(), settings.maxLength())) {
             return new QueueAnswer.QueueFull(settings.maxLength());
         }
@@ -375,7 +378,12 @@ final class NaiveQueue {
                     ? null
                     : lookUp(dedups, message.dedupId().get(), now);
             items.add(new QueueAnswer.Enqueued.Item(
-                    known != null ? (String) known : store(message, op, now), known != null));
+                    known != null ? (String) known : store(message, op, now),
+                    known != null,
+                    op.kind() == QueueOp.Enqueue.Kind.LATEST
+                            && entries.stream()
+                                    .anyMatch(e ->
+                                            !e.isVersion && e.message.group().equals(message.group()))));
         }
         QueueAnswer answer = new QueueAnswer.Enqueued(items);
         op.remember()

@@ -139,6 +139,20 @@ public abstract class QueueStoreLevelFourContract extends QueueStoreFixture {
     }
 
     @Test
+    void theAnswerToAVersionSaysWhetherItsGroupHasOtherMessages() {
+        rise();
+        List<Boolean> answers = new ArrayList<>();
+        for (Kind kind : List.of(Kind.LATEST, Kind.LATEST, Kind.PLAIN, Kind.LATEST)) {
+            QueueAnswer answer = tryEnqueue(kind, member("v1", 4, 0));
+            answers.add(assertInstanceOf(QueueAnswer.Enqueued.class, answer)
+                    .items()
+                    .get(0)
+                    .followsPlain());
+        }
+        assertEquals(List.of(false, false, false, true), answers);
+    }
+
+    @Test
     void aReplacedVersionInFlightDoesNotReturn() {
         rise();
         latest("postponed", 0);
@@ -169,7 +183,7 @@ public abstract class QueueStoreLevelFourContract extends QueueStoreFixture {
         run(new QueueOp.Configure(QueueSettings.defaults().maxLength(1).maxBytes(1)));
         latest("v4", 0);
         assertEquals("v4", receiveOne(0).body().asUtf8());
-        assertEquals(new QueueAnswer.QueueFull(1), tryEnqueue(Kind.LATEST, member("v5", 4, 0)));
+        assertInstanceOf(QueueAnswer.QueueFull.class, tryEnqueue(Kind.LATEST, member("v5", 4, 0)));
     }
 
     @Test
@@ -196,6 +210,15 @@ public abstract class QueueStoreLevelFourContract extends QueueStoreFixture {
         run(new QueueOp.Configure(QueueSettings.defaults().maxLength(3)));
         assertInstanceOf(QueueAnswer.Enqueued.class, tryEnqueue(Kind.EXCHANGE, one));
         assertEquals(new QueueAnswer.QueueFull(3), tryEnqueue(Kind.EXCHANGE, one));
+    }
+
+    @Test
+    void aRefusalNamesTheBoundThatTheMessagesCanNeverMeet() {
+        rise();
+        run(new QueueOp.Configure(QueueSettings.defaults().maxLength(1).maxBytes(ONE)));
+        enqueue(member("v1", 4, 0));
+        assertEquals(new QueueAnswer.QueueFull(1), tryEnqueue(member("v2", 4, 0)));
+        assertEquals(new QueueAnswer.QueueFull(0, ONE), tryEnqueue(member("v33", 4, 0)));
     }
 
     @Test

@@ -69,8 +69,10 @@ final class Failures {
             case "session-expired" -> Problem.of(410, refusal.code(), "The session is over", detail);
             case "idempotency-mismatch" ->
                 Problem.of(422, refusal.code(), "The idempotency key was used for another request", detail);
-            case "queue-full" ->
-                Problem.of(429, refusal.code(), "The queue is full", detail).header("Retry-After", "1");
+            case "queue-full" -> {
+                Problem full = Problem.of(429, refusal.code(), "The queue is full", detail);
+                yield refusal.isRetryable() ? full.header("Retry-After", "1") : full;
+            }
             case "unavailable", "cancelled" -> unavailable(refusal, detail);
             case "outcome-unknown" ->
                 Problem.of(

@@ -246,7 +246,8 @@ class PacingPromisesTest {
 
     @Test
     void aSenderThatStandsStillAtAnyStepCancelsNoLaterMessage() {
-        start(false);
+        // Only below level 4 the call has several steps.
+        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V3));
         int client = three.addClient();
         int member = three.memberOf(client);
         for (int micros = 0; micros < 6_000; micros += 250) {

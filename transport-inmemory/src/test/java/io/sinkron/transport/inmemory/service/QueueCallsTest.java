@@ -216,6 +216,8 @@ class QueueCallsTest {
     @ParameterizedTest
     @ValueSource(classes = {CacheRequest.Update.class, QueueOp.Reschedule.class})
     void aLatestSendThatCannotReplaceStillSendsAndWarns(Class<?> failing) {
+        node.answer(QueueOp.Enqueue.class, new Refusal.BadRequest("sendLatest", "the store is of an earlier release"))
+                .once();
         queue.sendLatest("k", "first", ofSeconds(5));
         node.answer(failing, UNAVAILABLE);
         String id = queue.sendLatest("k", "second", ofSeconds(5));

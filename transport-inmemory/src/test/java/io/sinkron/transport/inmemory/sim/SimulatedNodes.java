@@ -75,7 +75,12 @@ public final class SimulatedNodes implements AutoCloseable {
 
     /** Starts another number of nodes, in the world of another seed. */
     public SimulatedNodes(int count, long seed) {
-        this(options -> options, Memory.REPLICATED, count, seed);
+        this(count, seed, options -> options);
+    }
+
+    /** As {@link #SimulatedNodes(int, long)}, with changed options. */
+    public SimulatedNodes(int count, long seed, UnaryOperator<NodeOptions> change) {
+        this(change, Memory.REPLICATED, count, seed);
         awaitReady();
     }
 

@@ -1,0 +1,47 @@
+package io.sinkron.service.queue;
+
+import io.sinkron.Answer;
+import io.sinkron.Bytes;
+import io.sinkron.service.Calls;
+import io.sinkron.service.Refusals;
+import io.sinkron.spi.NewMessage;
+import io.sinkron.spi.QueueAnswer;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/** The steps that all kinds of sends share. */
+@NullMarked
+final class Sends {
+    private static final int NONCE_BYTES = 16;
+
+    private Sends() {}
+
+    /** Returns the random part of a send. */
+    static Bytes nonce(Calls calls) {
+        byte[] nonce = new byte[NONCE_BYTES];
+        calls.platform().random().nextBytes(nonce);
+        return Bytes.wrap(nonce);
+    }
+
+    /** Returns the items of an enqueue's answer, or throws its refusal. */
+    static List<QueueAnswer.Enqueued.Item> stored(Answer answer, List<NewMessage> messages) {
+        if (answer instanceof QueueAnswer.QueueFull full && isTooLarge(messages, full)) {
+            throw Refusals.exception(new QueueAnswer.QueueFull(full.maxLength(), full.maxBytes(), true));
+        }
+        return Refusals.expect(answer, QueueAnswer.Enqueued.class).items();
+    }
+
+    /**
+     * Whether the bound refuses these messages even in an empty queue. A message with a deduplication id may need no
+     * room, but the refusal shows that at least one message does.
+     */
+    private static boolean isTooLarge(List<NewMessage> messages, QueueAnswer.QueueFull full) {
+        List<NewMessage> certain =
+                messages.stream().filter(message -> message.dedupId().isEmpty()).toList();
+        long leastBytes = Math.max(
+                certain.stream().mapToLong(NewMessage::countedBytes).sum(),
+                messages.stream().mapToLong(NewMessage::countedBytes).min().orElse(0));
+        return (full.maxLength() > 0 && certain.size() > full.maxLength())
+                || (full.maxBytes() > 0 && leastBytes > full.maxBytes());
+    }
+}

@@ -1,0 +1,72 @@
+package io.sinkron.transport.inmemory.combined;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.sinkron.Effort;
+import io.sinkron.common.FeatureLevel;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Runs the seeds of {@link CombinedRun}. {@link Effort} chooses their number and the first one, and
+ * {@code -Dsinkron.seed=S} replays one.
+ */
+class CombinedQueuesTest {
+    private static final int SEEDS = Effort.scale(100);
+
+    @Test
+    void aFewSeedsKeepAllRules() {
+        Long replayed = Long.getLong("sinkron.seed");
+        assertNoBreach(replayed == null ? LongStream.of(1, 2) : LongStream.of(replayed), new Coverage());
+    }
+
+    @Test
+    @Tag("slow")
+    void everySeedKeepsAllRulesAndTogetherTheyUseEveryOptionAndCall() {
+        Coverage coverage = new Coverage();
+        assertNoBreach(LongStream.range(Effort.firstSeed(), Effort.firstSeed() + SEEDS), coverage);
+        assertEquals(Set.of(), coverage.missing(), "no seed has used these; draw them in Draws or CombinedRun");
+    }
+
+    /** The rules of release 0.3.0 still run at its level, so they show that the checks can fail. */
+    @Test
+    @Tag("slow")
+    void theChecksFindTheFaultsOfLevelThree() {
+        Set<Rule> unbroken = EnumSet.of(
+                Rule.EVERYTHING_DRAINS,
+                Rule.READY_MESSAGES_BEGIN,
+                Rule.OLD_VERSIONS_ARE_REPLACED,
+                Rule.GROUPS_KEEP_THEIR_ORDER,
+                Rule.DEAD_LETTER_QUEUES_EXIST);
+        for (long seed = 1; seed <= 200 && !unbroken.isEmpty(); seed++) {
+            Map<Rule, String> breaches = CombinedRun.breaches(seed, FeatureLevel.V3, new Coverage());
+            if (unbroken.removeAll(breaches.keySet())) {
+                System.out.println("seed " + seed + " at level 3: " + breaches);
+            }
+        }
+        assertEquals(Set.of(), unbroken);
+    }
+
+    private static void assertNoBreach(LongStream seeds, Coverage coverage) {
+        List<String> failures = seeds.parallel()
+                .mapToObj(seed -> failureOf(seed, coverage))
+                .filter(failure -> !failure.isEmpty())
+                .toList();
+        assertEquals("", String.join("\n", failures));
+    }
+
+    private static String failureOf(long seed, Coverage coverage) {
+        String replay = "-Dtest=CombinedQueuesTest#aFewSeeds* -Dsinkron.seed=" + seed;
+        try {
+            Map<Rule, String> breaches = CombinedRun.breaches(seed, FeatureLevel.HIGHEST, coverage);
+            return breaches.isEmpty() ? "" : replay + ": " + breaches;
+        } catch (RuntimeException | AssertionError failure) {
+            throw new AssertionError(replay, failure);
+        }
+    }
+}

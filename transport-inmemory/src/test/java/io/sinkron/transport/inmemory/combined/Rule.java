@@ -1,0 +1,31 @@
+package io.sinkron.transport.inmemory.combined;
+
+/** What a run checks. */
+enum Rule {
+    /** Each ready message begins within a bound, unless its group or a higher priority holds it back. */
+    READY_MESSAGES_BEGIN,
+    /** All queues become empty once handlers succeed and the operator redrives the dead letters. */
+    EVERYTHING_DRAINS,
+    /** Messages that can't move are a finding. */
+    STUCK_MESSAGES_ARE_REPORTED,
+    /** A purge removes the messages that can't move. */
+    STUCK_MESSAGES_CAN_BE_PURGED,
+    /** A version doesn't begin after a later one of its key was sent. */
+    OLD_VERSIONS_ARE_REPLACED,
+    /** The messages of a group begin one at a time, in the order of their sends. */
+    GROUPS_KEEP_THEIR_ORDER,
+    /** A message is handled, unless something has removed it that may do so. */
+    NOTHING_IS_LOST,
+    /** A message doesn't begin early, while its queue is paused, or after its ack, cancellation or purge. */
+    NOTHING_BEGINS_WRONGLY,
+    /** A delivery has the headers, the priority and the group of its send. */
+    MESSAGES_ARRIVE_WHOLE,
+    /** A deduplication id keeps a second message out within the window, and no longer. */
+    DUPLICATES_ARE_DROPPED,
+    /** A send doesn't exceed a bound, and its refusal is retryable exactly if it could fit. */
+    BOUNDS_HOLD,
+    /** A queue that the settings name as a dead-letter queue exists. */
+    DEAD_LETTER_QUEUES_EXIST,
+    /** A queue has the settings that it was given last. */
+    SETTINGS_HOLD
+}

@@ -1,0 +1,279 @@
+package io.sinkron.transport.inmemory.promise;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.Codec;
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
+import io.sinkron.common.FeatureLevel;
+import io.sinkron.queue.ConsumerOptions;
+import io.sinkron.queue.Delivery;
+import io.sinkron.queue.Message;
+import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.NoSuchQueueException;
+import io.sinkron.queue.QueueFullException;
+import io.sinkron.queue.QueueSettings;
+import io.sinkron.queue.QueueStats;
+import io.sinkron.transport.inmemory.sim.SimulatedNodes;
+import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The promises that work goes on where the features of queues meet. A client makes the calls. */
+@Tag("slow")
+class QueueProgressPromisesTest {
+    private static final Duration SECOND = Duration.ofSeconds(1);
+    private static final QueueSettings WITH_DEAD_LETTERS =
+            QueueSettings.defaults().deadLetterQueue("failed");
+
+    private final List<String> handled = new ArrayList<>();
+    private SimulatedNodes cluster;
+    private int client;
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    private void start(boolean isExternal, int level) {
+        cluster = new SimulatedNodes(
+                1, 1, options -> (isExternal ? SimulatedNodes.withExternalQueues(options) : options).withLevel(level));
+        client = cluster.addClient();
+    }
+
+    /** Starts a member of this release in a cluster that stays at level 3 until {@link #rise}. */
+    private void startBeforeTheRise(boolean isExternal) {
+        start(isExternal, FeatureLevel.V3);
+        SimulatedNode member = cluster.machine(0);
+        member.crash(false);
+        member.start(member.options().withLevel(FeatureLevel.HIGHEST));
+        cluster.awaitReady();
+        cluster.memberOf(client);
+    }
+
+    private void rise() {
+        assertEquals(FeatureLevel.V3, cluster.node(0).cluster().status().level());
+        cluster.run(0, () -> cluster.node(0).cluster().upgrade());
+        cluster.pass(SECOND);
+    }
+
+    private <T> T ask(String queue, Function<MessageQueue<String>, T> call) {
+        return cluster.call(client, () -> call.apply(cluster.node(client).queue(queue, Codec.utf8())));
+    }
+
+    private void tell(String queue, Consumer<MessageQueue<String>> call) {
+        cluster.run(client, () -> call.accept(cluster.node(client).queue(queue, Codec.utf8())));
+    }
+
+    private QueueStats stats(String queue) {
+        return ask(queue, MessageQueue::stats);
+    }
+
+    private long redrive() {
+        return cluster.call(client, () -> cluster.node(client).queues().redrive("failed", "jobs", 0));
+    }
+
+    private List<String> stuck() {
+        return cluster.node(0).cluster().findings().stream()
+                .filter(FindingCode.MESSAGES_STUCK::matches)
+                .map(Finding::message)
+                .toList();
+    }
+
+    /** Rejects jobs until both queues are full, and returns their number. */
+    private int fillWithDeadLetters(QueueSettings bounded) {
+        tell("jobs", jobs -> jobs.configure(bounded.deadLetterQueue("failed")));
+        tell("failed", failed -> failed.configure(bounded));
+        for (int sent = 0; ; sent++) {
+            try {
+                tell("jobs", jobs -> jobs.send("x".repeat(1_000)));
+            } catch (QueueFullException full) {
+                return sent;
+            }
+            tell("jobs", jobs -> jobs.receive(1, SECOND).get(0).reject("the database is down"));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 5, 0", "false, 0, 8000", "true, 5, 0", "true, 0, 8000"})
+    void deadLettersReturnBetweenTwoFullQueues(boolean isExternal, long maxLength, long maxBytes) {
+        start(isExternal, FeatureLevel.HIGHEST);
+        int sent = fillWithDeadLetters(
+                QueueSettings.defaults().maxLength(maxLength).maxBytes(maxBytes));
+        tell("jobs", jobs -> jobs.subscribe(job -> handled.add(job.id())));
+        for (int i = 0; i < 2; i++) {
+            assertEquals(sent / 2, redrive());
+            cluster.pass(SECOND.multipliedBy(5));
+        }
+        assertEquals(sent, handled.size());
+        assertEquals(List.of(), stuck());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theRiseEndsACircleOfWaitingMoves(boolean isExternal) {
+        startBeforeTheRise(isExternal);
+        fillWithDeadLetters(QueueSettings.defaults().maxLength(3));
+        redrive();
+        cluster.pass(SECOND.multipliedBy(10));
+        assertEquals(2, stuck().size());
+        rise();
+        cluster.pass(SECOND.multipliedBy(10));
+        assertEquals(
+                List.of(3L, 3L), List.of(stats("jobs").ready(), stats("failed").ready()));
+        assertEquals(List.of(), stuck());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void messagesThatCannotMoveAreAFindingUntilAPurgeDiscardsThem(boolean isExternal) {
+        start(isExternal, FeatureLevel.HIGHEST);
+        fillWithDeadLetters(QueueSettings.defaults().maxLength(3));
+        cluster.pass(SECOND.multipliedBy(10));
+        assertEquals(List.of("the queue 'jobs' has dead letters that can't move to 'failed': it is full"), stuck());
+        assertTrue(cluster.node(client).cluster().findings().stream().anyMatch(FindingCode.MESSAGES_STUCK::matches));
+        assertEquals(3, cluster.call(client, () -> cluster.node(client).queues().purge("jobs")));
+        assertEquals(List.of(), stuck());
+        assertEquals(
+                List.of(0L, 3L),
+                List.of(stats("jobs").leaving(), stats("failed").ready()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void postponedMessagesLetOthersBeginAfterTheRise(boolean isExternal) {
+        startBeforeTheRise(isExternal);
+        tell("calls", calls -> calls.sendAll(Collections.nCopies(10, Message.of("throttled"))));
+        tell("calls", calls -> calls.sendAll(Collections.nCopies(3, Message.of("healthy"))));
+        ConsumerOptions paced = ConsumerOptions.defaults().rate(10, SECOND);
+        tell(
+                "calls",
+                calls -> calls.subscribe(
+                        call -> {
+                            if (call.value().equals("healthy")) {
+                                handled.add(call.id());
+                            } else {
+                                call.postpone(SECOND.dividedBy(5));
+                            }
+                        },
+                        paced));
+        cluster.pass(SECOND.multipliedBy(3));
+        assertEquals(List.of(), handled, "at level 3 a postponed message keeps its place");
+        rise();
+        cluster.pass(SECOND.multipliedBy(2));
+        assertEquals(3, handled.size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aVersionIsReplacedHoweverLongItHasWaitedAlsoInAFullQueue(boolean isExternal) {
+        start(isExternal, FeatureLevel.HIGHEST);
+        tell("reindex", queue -> queue.configure(QueueSettings.defaults().maxLength(2)));
+        tell("reindex", queue -> queue.sendLatest("doc", "v1", Duration.ZERO));
+        tell("reindex", queue -> queue.receive(1, SECOND).get(0).postpone(Duration.ofMinutes(10)));
+        tell("reindex", queue -> queue.send(Message.of("plain").group("doc")));
+        for (String version : List.of("v2", "v3")) {
+            cluster.pass(SECOND.multipliedBy(13));
+            tell("reindex", queue -> queue.sendLatest("doc", version, SECOND));
+        }
+        tell("reindex", queue -> queue.subscribe(job -> handled.add(job.value())));
+        cluster.pass(SECOND.multipliedBy(2));
+        assertEquals(List.of("plain", "v3"), handled);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aVersionFromBeforeTheRiseIsReplacedByAnySender(boolean isExternal) {
+        startBeforeTheRise(isExternal);
+        Duration quiet = SECOND.multipliedBy(5);
+        tell("reindex", queue -> queue.subscribe(job -> handled.add(job.value())));
+        tell("reindex", queue -> queue.sendLatest("doc", "v1", quiet));
+        tell("reindex", queue -> queue.sendLatest("doc", "v2", quiet));
+        rise();
+        client = cluster.addClient();
+        tell("reindex", queue -> queue.sendLatest("doc", "v3", quiet));
+        tell("reindex", queue -> queue.sendLatest("doc", "v4", quiet));
+        cluster.pass(quiet.plus(SECOND));
+        assertEquals(List.of("v4"), handled);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aWaitingConsumerGetsTheFirstSendOfAGroupAtTheRise(boolean isExternal) {
+        startBeforeTheRise(isExternal);
+        tell(
+                "orders",
+                orders -> orders.sendAll(List.of(
+                        Message.of("create").group("order"),
+                        Message.of("cancel").group("order").priority(9).delay(Duration.ofHours(1)))));
+        tell("orders", orders -> orders.subscribe(order -> handled.add(order.value())));
+        cluster.pass(SECOND);
+        assertEquals(List.of(), handled, "at level 3 the higher priority comes first");
+        rise();
+        assertEquals(List.of("create"), handled);
+    }
+
+    @Test
+    void aPriorityDoesNotOvertakeARetryInItsGroup() {
+        start(false, FeatureLevel.HIGHEST);
+        tell("orders", orders -> {
+            orders.send(Message.of("create").group("order"));
+            Delivery<String> first = orders.receive(1, SECOND).get(0);
+            orders.send(Message.of("cancel").group("order").priority(9));
+            first.retry(SECOND);
+            orders.subscribe(order -> handled.add(order.value()));
+        });
+        cluster.pass(SECOND.multipliedBy(2));
+        assertEquals(List.of("create", "cancel"), handled);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNamedDeadLetterQueueExistsFromTheRiseOnAndKeepsItsSettings(boolean isExternal) {
+        startBeforeTheRise(isExternal);
+        tell("jobs", jobs -> jobs.configure(WITH_DEAD_LETTERS));
+        assertThrows(NoSuchQueueException.class, () -> stats("failed"));
+        rise();
+        assertEquals(0, redrive());
+
+        tell("failed", failed -> failed.configure(QueueSettings.defaults().maxLength(7)));
+        tell("mails", mails -> mails.configure(WITH_DEAD_LETTERS));
+        assertEquals(7, stats("failed").settings().maxLength());
+        tell("mails", mails -> mails.reconfigure(settings -> settings.deadLetterQueue("bounced")));
+        assertEquals(0, stats("bounced").enqueued());
+    }
+
+    @Test
+    void aSendThatCanNeverFitIsNotRetryable() {
+        start(false, FeatureLevel.HIGHEST);
+        tell(
+                "jobs",
+                jobs -> jobs.configure(QueueSettings.defaults().maxLength(1).maxBytes(1_000)));
+        tell("jobs", jobs -> jobs.send("small"));
+        assertTrue(refusalOf(jobs -> jobs.send("small")).isRetryable());
+        assertFalse(refusalOf(jobs -> jobs.send("x".repeat(1_000))).isRetryable());
+        assertFalse(refusalOf(jobs -> jobs.sendLatest("key", "x".repeat(1_000), SECOND))
+                .isRetryable());
+        assertEquals(
+                "These messages alone exceed the queue's maxLength of 1: send less at once, or raise the bound",
+                refusalOf(jobs -> jobs.sendAll(List.of(Message.of("a"), Message.of("b"))))
+                        .getMessage());
+    }
+
+    private QueueFullException refusalOf(Consumer<MessageQueue<String>> send) {
+        return assertThrows(QueueFullException.class, () -> tell("jobs", send));
+    }
+}
