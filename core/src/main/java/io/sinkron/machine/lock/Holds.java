@@ -108,6 +108,7 @@ final class Holds {
             boolean isSingle) {
         Hold hold = lock.holdOf(owner);
         long tokenBefore = 0;
+        boolean notesReaders = state.featureLevel >= FeatureLevel.V4;
         if (hold == null) {
             String kept = state.featureLevel >= FeatureLevel.V3 ? label : "";
             hold = new Hold(owner, lock, mode, state.index, state.nextOrder(), kept);
@@ -116,6 +117,9 @@ final class Holds {
         } else if (isReentrant(hold, mode)) {
             hold.depth++;
         } else {
+            for (Level each = state.levels(hold).first; each != null; each = each.next) {
+                each.isReader = notesReaders;
+            }
             tokenBefore = hold.token;
             hold.mode = mode;
             // planted: lock-03
@@ -130,6 +134,7 @@ final class Holds {
         Level level = null;
         if (!isSingle) {
             level = new Level(hold, remember == null ? null : remember.key(), tokenBefore);
+            level.isReader = notesReaders && mode == LockMode.SHARED && hold.mode == LockMode.EXCLUSIVE;
             state.addLevel(level);
         }
         state.changed(lock, owner, "granted");
@@ -247,7 +252,8 @@ final class Holds {
 
     /**
      * Undoes a grant. A later retry with its key starts anew. An upgrade becomes a shared hold again, with the token
-     * that its owner knows. If later grants depend on it, it stays.
+     * that its owner knows. If later grants depend on it, it stays. A hold whose last exclusive grant ends becomes
+     * shared, which is the downgrade of the JDK's locks.
      */
     private void giveBack(Level level) {
         Hold hold = level.hold;
@@ -272,6 +278,22 @@ final class Holds {
         } else {
             release(hold);
         }
+        if (hold.depth > 0 && hold.mode == LockMode.EXCLUSIVE && hasOnlyReaders(hold)) {
+            hold.mode = LockMode.SHARED;
+            state.changed(hold.lock, hold.owner, "downgraded");
+        }
+    }
+
+    /**
+     * A release by token removes no level, and old levels are forgotten. So only a hold with one level for each of its
+     * depth is known to have no exclusive grant.
+     */
+    private static boolean hasOnlyReaders(Hold hold) {
+        Level level = hold.levels.first;
+        while (level != null && level.isReader) {
+            level = level.next;
+        }
+        return level == null && hold.levels.count == hold.depth;
     }
 
     /**

@@ -113,7 +113,9 @@ public final class LockLoader {
             return;
         }
         for (LevelImage image : levels) {
-            Level level = new Level(hold, image.key().orElse(null), image.tokenBefore());
+            boolean isReader = image.tokenBefore() == LevelImage.READER;
+            Level level = new Level(hold, image.key().orElse(null), isReader ? 0 : image.tokenBefore());
+            level.isReader = isReader;
             state.addLevel(level);
             for (CommandId id : image.ids()) {
                 // A command that was granted several locks appears at each of them.

@@ -376,7 +376,7 @@ final class LockModel {
             }
             List<LevelImage> images = new ArrayList<>(levels.count);
             for (Level level = levels.first; level != null; level = level.next) {
-                images.add(new LevelImage(Optional.ofNullable(level.key), level.tokenBefore, List.copyOf(level.ids)));
+                images.add(new LevelImage(Optional.ofNullable(level.key), level.isReader ? LevelImage.READER : level.tokenBefore, List.copyOf(level.ids)));
             }
             return images;
         }
@@ -425,6 +425,8 @@ final class LockModel {
         String key;
         /** For an upgrade, the token of the shared hold before it; 0 for other grants. */
         long tokenBefore;
+        /** Whether it asks only for a shared hold. Known from feature level 4 on, once the hold has been exclusive. */
+        boolean isReader;
 
         Collection<CommandId> ids = List.of();
         Level next;

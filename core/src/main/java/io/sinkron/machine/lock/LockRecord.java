@@ -118,10 +118,14 @@ public sealed interface LockRecord extends ImageRecord {
     /**
      * A grant.
      *
-     * @param tokenBefore for an upgrade, the shared hold's token; otherwise 0
+     * @param tokenBefore for an upgrade, the shared hold's token; {@link #READER} for a grant that keeps no hold
+     *     exclusive; otherwise 0
      * @param ids the commands that it answered
      */
     record LevelImage(Optional<String> key, long tokenBefore, List<CommandId> ids) {
+        /** No token is this high. From feature level 4 on. */
+        static final long READER = Long.MAX_VALUE;
+
         /** Takes an immutable copy. */
         public LevelImage {
             ids = List.copyOf(ids);

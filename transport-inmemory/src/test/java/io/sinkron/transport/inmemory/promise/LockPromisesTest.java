@@ -1,5 +1,6 @@
 package io.sinkron.transport.inmemory.promise;
 
+import java.util.concurrent.locks.ReadWriteLock;
 import static io.sinkron.lock.LockRequest.exclusive;
 import static io.sinkron.lock.LockRequest.shared;
 import static io.sinkron.transport.inmemory.sim.SimulatedNodes.assertBetween;
@@ -251,5 +252,23 @@ class LockPromisesTest {
         assertEquals(1, three.await(lock).holders().size());
         assertEquals(1, three.await(sessions).size());
         assertEquals(1, three.await(graph).edges().size());
+    }
+
+    @Test
+    void aWriterThatTakesTheReadLockAndUnlocksAdmitsReadersAndNoWriter() {
+        int client = three.addClient();
+        three.run(client, () -> {
+            ReadWriteLock rates = locks(client).asReadWriteLock("rates");
+            rates.writeLock().lock();
+            try {
+                assertTrue(rates.readLock().tryLock());
+            } finally {
+                rates.writeLock().unlock();
+            }
+            assertTrue(locks(client).tryLock(LockRequest.exclusive("rates").owner("writer")).isEmpty());
+            locks(client).lock(LockRequest.shared("rates").owner("reader")).close();
+            rates.readLock().unlock();
+        });
+        assertTrue(three.call(0, () -> locks(0).tryLock("rates")).isPresent());
     }
 }
