@@ -65,7 +65,8 @@ public final class MemberRuntime {
             long nanos,
             long wallMillis)
             throws IOException {
-        return new Node(options, recovered, random, nanos, ClockGap.corrected(wallMillis, logStore));
+        long lastStampMillis = recovered.headers().stampAt(recovered.headers().lastIndex());
+        return new Node(options, recovered, random, nanos, ClockGap.corrected(wallMillis, logStore, lastStampMillis));
     }
 
     /** Tells a new node of its surroundings, before its first turn. */

@@ -8,7 +8,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The file that says by how many milliseconds this machine's wall clock was ahead of the cluster's time, as a decimal
- * number. It is no part of the log: releases that don't know it ignore it, and operators may delete it.
+ * number; negative if it was behind, which release 0.3.0 reads as 0. It is no part of the log: releases that don't know it ignore it, and operators may delete it.
  */
 @NullMarked
 final class ClockGapFile {
@@ -27,7 +27,7 @@ final class ClockGapFile {
             file.read(0, bytes);
             String text =
                     StandardCharsets.US_ASCII.decode(bytes.flip()).toString().strip();
-            return text.matches("[0-9]{1,18}") ? Long.parseLong(text) : 0;
+            return text.matches("-?[0-9]{1,18}") ? Long.parseLong(text) : 0;
         }
     }
 

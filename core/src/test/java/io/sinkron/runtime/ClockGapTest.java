@@ -34,7 +34,7 @@ class ClockGapTest {
             gap.observe(wallMillis + 1_000, clusterMillis + 1_000);
         }
         try (FileLogStore store = open()) {
-            return ClockGap.corrected(nextWallMillis, store);
+            return ClockGap.corrected(nextWallMillis, store, clusterMillis);
         }
     }
 
@@ -52,6 +52,18 @@ class ClockGapTest {
     @Test
     void aSlowClockThatIsCorrectedDuringTheDowntimeCausesNoJump() throws IOException {
         assertEquals(56 * YEAR + HOUR, nextStart(2 * YEAR, 56 * YEAR, 56 * YEAR + HOUR));
+    }
+
+    @Test
+    void aSlowClockThatIsCorrectedOnlyInPartAdvancesTheTimeByAQuarterOfAnHour() throws IOException {
+        assertEquals(56 * YEAR + HOUR / 4, nextStart(2 * YEAR, 56 * YEAR, 55 * YEAR));
+    }
+
+    @Test
+    void aClusterTimeThatIsAheadOfTheWallClockAdvancesByItsDowntime() throws IOException {
+        assertEquals(YEAR + HOUR + 600, nextStart(YEAR, YEAR + 600, YEAR + HOUR));
+        assertEquals(YEAR + HOUR + 75_000, nextStart(YEAR, YEAR + 75_000, YEAR + HOUR));
+        assertEquals(YEAR + HOUR + 20_000, nextStart(YEAR, YEAR + HOUR, YEAR + 20_000));
     }
 
     @Test

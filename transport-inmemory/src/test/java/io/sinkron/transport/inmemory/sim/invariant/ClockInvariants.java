@@ -45,6 +45,17 @@ public final class ClockInvariants implements WorldObserver {
     /** The least lead that a leader's time has had over the fastest clock, since the last cold start. */
     private double leastLead = Double.POSITIVE_INFINITY;
 
+    /** The least lag that a leader's time has had behind the slowest clock, in its term. */
+    private double leastLag = Double.POSITIVE_INFINITY;
+
+    /** When each node last had a lease on its present disk, and so could remember the cluster's time. */
+    private final Map<NodeId, Double> compared = new HashMap<>();
+
+    private int coldStarts;
+
+    /** By how much the cold starts since a leader was last seen may have set the time back. */
+    private double coldLoss;
+
     /** @param nodes a live view */
     public ClockInvariants(List<SimulatedNode> nodes, Scheduler scheduler, int maxRatePpm) {
         this.nodes = nodes;
@@ -59,6 +70,9 @@ public final class ClockInvariants implements WorldObserver {
     @Override
     public void started(NodeId node, LogStore.Recovered recovered) {
         leased.remove(node);
+        if (recovered.headers().isEmpty() && recovered.snapshot().isEmpty()) {
+            compared.remove(node);
+        }
         lastStart = now();
     }
 
@@ -98,6 +112,7 @@ public final class ClockInvariants implements WorldObserver {
             checkFollower(status, lease);
         }
         leased.put(node, now());
+        compared.put(node, now());
     }
 
     /** A leader sets the cluster's time at its election, also if it never gets a lease. */
@@ -107,13 +122,40 @@ public final class ClockInvariants implements WorldObserver {
         if (leased.getOrDefault(status.self(), -1.0) < lastStart + lease) {
             leastLead = Double.POSITIVE_INFINITY;
             coldTerm = electedTerm;
+            coldStarts++;
+            coldLoss += mostColdLoss();
         }
+    }
+
+    /**
+     * Right wall clocks differ from start to start, and a node may still remember its gap from before an earlier cold
+     * start. Nor does it know how far the cluster's time has drifted since it last compared the two.
+     */
+    private double mostColdLoss() {
+        if (nodes.stream().anyMatch(SimulatedNode::hadWrongWallClock)) {
+            return Double.POSITIVE_INFINITY;
+        }
+        double oldest = nodes.stream()
+                .mapToDouble(node -> compared.getOrDefault(node.id(), 0.0))
+                .min()
+                .orElse(0);
+        return 2.0 * SimulatedNode.RIGHT_WALL_MILLIS * coldStarts + (now() - oldest) * drift;
     }
 
     private void checkLeader(NodeStatus status, long lease) {
         if (status.term() > term) {
             term = status.term();
             termBegan = now();
+            checkSuccessor(status, lease);
+            leastLag = Double.POSITIVE_INFINITY;
+            coldLoss = 0;
+        }
+        double lag = now() * (1 - drift) - status.clusterTimeMillis();
+        leastLag = Math.min(leastLag, lag);
+        if (lag - leastLag > lease) {
+            throw new Violation(
+                    "T4 the cluster's time passes no slower than the slowest clock",
+                    "it has lost " + Math.round(lag - leastLag) + " ms at " + status.self());
         }
         leaderSeen = now();
         leaderTime = status.clusterTimeMillis();
@@ -123,6 +165,15 @@ public final class ClockInvariants implements WorldObserver {
             throw new Violation(
                     "T2 the cluster's time passes no faster than the fastest clock",
                     "it has gained " + Math.round(lead - leastLead) + " ms at " + status.self());
+        }
+    }
+
+    private void checkSuccessor(NodeStatus status, long lease) {
+        double lost = leaderTime + (now() - leaderSeen) * (1 - drift) - status.clusterTimeMillis();
+        if (leaderTime > 0 && lost > lease + coldLoss) {
+            throw new Violation(
+                    "T5 a new leader continues the cluster's time, also after a cold start",
+                    status.self() + " has lost " + Math.round(lost) + " ms");
         }
     }
 

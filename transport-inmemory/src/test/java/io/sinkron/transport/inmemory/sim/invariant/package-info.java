@@ -27,6 +27,8 @@
  *   <li>T1: a minority of wrong wall clocks doesn't date the cluster
  *   <li>T2: the cluster's time passes no faster than the fastest clock, also when the leader changes
  *   <li>T3: a member with a lease is neither ahead of its leader's time nor behind it
+ *   <li>T4: the cluster's time passes no slower than the slowest clock
+ *   <li>T5: a new leader continues that time; after a cold start with right wall clocks, the downtime counts
  *   <li>L1: no two clients that may rely on their sessions hold one lock in modes that don't go together
  *   <li>L3: a token asked for after another was known is greater
  *   <li>L6: without sessions there are no holds and no waiters
