@@ -318,8 +318,9 @@ public final class Sinkron implements AutoCloseable {
     }
 
     /**
-     * Stops in order. First it stops all consumers, and gives their running handlers their
-     * {@link io.sinkron.queue.ConsumerOptions#closeTimeout() closeTimeout} side by side. Then, within five seconds, it
+     * Stops in order. First it stops all consumers and the timers of jobs. Running handlers get their
+     * {@link io.sinkron.queue.ConsumerOptions#closeTimeout() closeTimeout}, and running jobs get 30 seconds, all side by
+     * side. That includes the jobs of {@code runOnce} and {@code runUntilDone}. Then, within five seconds, it
      * tells lock holders and leaders that they lose their locks, waits for their {@code onLost} actions and tasks, releases the locks, writes dirty cache lines back, and hands leadership, queues and cache lines over to the
      * other nodes, whose calls go on. Calls at this node are refused as unavailable from now on, and waits end so; other calls that are under way go on to their ends.
      *
@@ -328,7 +329,7 @@ public final class Sinkron implements AutoCloseable {
      */
     @Override
     public void close() {
-        consumers.close(Duration.ofNanos(Platform.FOREVER));
+        finishWork(Duration.ofNanos(Platform.FOREVER));
         shutdown(CLOSE_PATIENCE);
     }
 
@@ -337,7 +338,7 @@ public final class Sinkron implements AutoCloseable {
      *
      * @param patience how long the node may take to write back and hand over. The node needs all of that time only if
      *     something blocks it, such as an unreachable store. It then stops without a hand-over, and the others continue
-     *     as after a crash. Handlers of consumers get less than half of it, whatever their {@code closeTimeout}
+     *     as after a crash. Handlers and jobs get less than half of it, whatever their {@code closeTimeout}
      * @return which written cache entries main memory didn't have when the node stopped
      */
     public ShutdownReport shutdown(Duration patience) {
@@ -389,9 +390,14 @@ public final class Sinkron implements AutoCloseable {
         return mine.join();
     }
 
+    /** Waits for the running handlers and jobs, side by side. */
+    private void finishWork(Duration longest) {
+        sessions.jobs().close(longest, () -> consumers.close(longest));
+    }
+
     private ShutdownReport stop(Duration patience, boolean isLeaving) {
         long end = platform.nanos() + patience.toNanos();
-        consumers.close(patience.dividedBy(2));
+        finishWork(patience.dividedBy(2));
         // Holders and leaders may still use the caches while they stop.
         sessions.close(Duration.ofNanos(Math.max(0, end - platform.nanos()) / 2));
         caches.close();

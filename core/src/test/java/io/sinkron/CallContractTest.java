@@ -222,9 +222,9 @@ class CallContractTest {
             return List.of(entries);
         } else if (type == LockRequest.class) {
             LockRequest tooLong = LockRequest.exclusive("a").maxWait(Duration.ofDays(1));
-            boolean isWaiting = !parameter.getDeclaringExecutable().getName().equals("tryLock");
+            boolean hasLongestWait = !Set.of("tryLock", "runUntilDone").contains(parameter.getDeclaringExecutable().getName());
             return List.of(
-                    LockRequest.exclusive("x".repeat(600)), isWaiting ? tooLong : tooLong.label("x".repeat(600)));
+                    LockRequest.exclusive("x".repeat(600)), hasLongestWait ? tooLong : tooLong.label("x".repeat(600)));
         } else if (type == Message.class) {
             return List.of(
                     Message.of(new byte[] {1}).priority(10),

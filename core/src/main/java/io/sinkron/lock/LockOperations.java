@@ -136,6 +136,58 @@ public interface LockOperations {
     LeaderElection elect(String name, LeaderElection.Task task);
 
     /**
+     * Runs a job at the times of a schedule, once in the cluster. Every process makes the same call, and one of them runs
+     * each tick, through {@link #runOnce(LockRequest, long, Consumer) runOnce} and on a thread of the timer's own.
+     *
+     * <pre>{@code
+     * Schedule nightly = Schedule.dailyAt(LocalTime.of(2, 30), ZoneId.of("Europe/Berlin"));
+     * JobTimer timer = node.locks().schedule("report", nightly, (due, lock) -> writeReport(due));
+     * }</pre>
+     *
+     * <ul>
+     * <li>A job that throws is logged. Its tick is used, and the next one comes.
+     * <li>While the cluster is away, or the job of an earlier tick still runs, a tick waits until the following one is
+     *     due. Then it is skipped, and logged. Ticks that fall due while no process has a timer are skipped too.
+     * <li>The timer goes by this machine's wall clock. It skips a tick that is more than five minutes ahead of the
+     *     members' clocks, because that tick would stop the job everywhere until its time.
+     * <li>The tick at the cluster is {@code due.toEpochMilli()}. Closing the node waits for a running job.
+     * </ul>
+     *
+     * @param name 1 to 512 bytes of UTF-8; shared with the lock of that name
+     * @param schedule the same in every process. If it throws later, or returns no later time, the timer ends with a
+     *     finding
+     * @param job gets the time at which it was due, and its lock
+     * @return the timer; close it to end it. It also ends with its node, or with the {@link LockSession} that it runs in
+     * @throws IllegalArgumentException if the name is invalid, or the schedule's first time is not in the future
+     */
+    default JobTimer schedule(String name, Schedule schedule, JobTimer.Job job) {
+        throw new UnsupportedOperationException("schedule");
+    }
+
+    /**
+     * Runs a job at the times of a schedule as {@link #schedule} does, but until it has returned for a tick, through
+     * {@link #runUntilDone}. So the job must be repeatable.
+     *
+     * <pre>{@code
+     * node.locks().scheduleUntilDone("invoices", nightly, (due, lock) -> writeMissingInvoices(due));
+     * }</pre>
+     *
+     * <p>If the job throws, loses its lock or dies, another process runs it at once. Each process tries again after a
+     * pause that doubles from a second to five minutes, until the following tick is due and takes this one's place. A new
+     * timer first runs the latest tick that was due, if an earlier tick of the name counts and this one doesn't. So a
+     * deployment or a stop of all processes loses no tick but the name's very first.
+     *
+     * @param name 1 to 512 bytes of UTF-8; shared with the lock of that name
+     * @param schedule the same in every process
+     * @param job gets the time at which it was due, and its lock
+     * @return the timer; close it to end it. It also ends with its node, or with the {@link LockSession} that it runs in
+     * @throws IllegalArgumentException if the name is invalid, or the schedule's first time is not in the future
+     */
+    default JobTimer scheduleUntilDone(String name, Schedule schedule, JobTimer.Job job) {
+        throw new UnsupportedOperationException("scheduleUntilDone");
+    }
+
+    /**
      * Runs a job once for a tick of a schedule, on the calling thread and under the exclusive lock of this name. Of all
      * callers with the same name and tick, one runs it. An equal or older tick never runs afterwards, however late a
      * timer fires or long a process pauses.
@@ -152,6 +204,8 @@ public interface LockOperations {
      * <li>If the call fails with a {@link SinkronException} before the job has begun, even with an unknown outcome, its
      *     tick is given back as soon as this node reaches the cluster. Repeat the call: others may have got false.
      *     If this process exits instead, the tick may be lost. {@link #runUntilDone} loses none.
+     * <li>A job that loses its lock while it runs is logged. The call still
+     *     returns true. Closing the node waits up to 30 seconds for a running job.
      * </ul>
      *
      * <p>The cluster keeps the last tick of each name until it is {@linkplain LockAdministration#forgetTick deleted}.
@@ -214,7 +268,7 @@ public interface LockOperations {
      * name's last tick, so a tick is not run once a later one counts. Needs feature level 3.
      *
      * @param request an exclusive lock, and how long to wait for it, which should cover the attempts of the other
-     *     callers; never re-entrant
+     *     callers. The wait may be of any length, also beyond {@link LockRequest#MAX_WAIT}; never re-entrant
      * @param tick any number that grows with the schedule
      * @param job runs on the calling thread; gets the lock for its fencing token, and must not close it; its exceptions
      *     reach the caller
@@ -271,7 +325,8 @@ public interface LockOperations {
 
     /**
      * Returns the shared and the exclusive mode of a lock behind the JDK's interface. Both behave as
-     * {@link #asLock} says.
+     * {@link #asLock} says. A thread that has the write lock may take the read lock, and then unlock the write lock.
+     * Other readers are admitted from then on (feature level 4), and writers once the read lock is free too.
      *
      * @param name 1 to 512 bytes of UTF-8
      * @return a view of the lock; costs nothing

@@ -29,6 +29,9 @@ public abstract class Platform {
     /** Returns {@link #nanos} or a time up to 1 ms later, if that costs less. */
     public abstract long nanosRoundedUp();
 
+    /** Returns the time of the machine's wall clock in milliseconds since 1970. It may jump; only schedules go by it. */
+    public abstract long wallMillis();
+
     /**
      * Runs a step of the library after a delay. It must neither block nor run code of the application.
      *

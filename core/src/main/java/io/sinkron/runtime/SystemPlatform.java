@@ -37,6 +37,11 @@ public final class SystemPlatform extends Platform {
     }
 
     @Override
+    public long wallMillis() {
+        return System.currentTimeMillis();
+    }
+
+    @Override
     public Runnable after(long nanos, Runnable step) {
         return threads.after(nanos, step);
     }

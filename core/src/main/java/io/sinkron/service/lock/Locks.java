@@ -17,7 +17,7 @@ public final class Locks extends ThreadLocks implements LockService {
     private final LockReports reports;
 
     public Locks(Calls calls, Sessions sessions) {
-        super(calls, sessions::acquire, sessions.candidates());
+        super(calls, sessions::acquire, sessions.candidates(), sessions.jobs());
         this.calls = calls;
         this.sessions = sessions;
         this.clients = new ClientLocks(calls);
@@ -37,7 +37,7 @@ public final class Locks extends ThreadLocks implements LockService {
     @Override
     public CompletableFuture<LockSession> openSessionAsync(Duration itsTtl, String label) {
         return Calls.checked(
-                () -> sessions.open(itsTtl, label, new Claims()).future(session -> new SessionLocks(calls, session)));
+                () -> sessions.open(itsTtl, label, new Claims()).future(session -> new SessionLocks(calls, session, sessions.jobs())));
     }
 
     @Override

@@ -10,8 +10,8 @@ import org.jspecify.annotations.NullMarked;
 public final class SessionLocks extends ThreadLocks implements LockSession {
     private final KeptSession session;
 
-    SessionLocks(Calls calls, KeptSession session) {
-        super(calls, session.grants()::acquire, session.candidates());
+    SessionLocks(Calls calls, KeptSession session, RunningJobs jobs) {
+        super(calls, session.grants()::acquire, session.candidates(), jobs);
         this.session = session;
     }
 

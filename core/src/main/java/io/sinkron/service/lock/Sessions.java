@@ -40,6 +40,7 @@ public final class Sessions {
     private final Calls calls;
     private final Duration ttl;
     private final Map<String, KeptSession> kept = new ConcurrentHashMap<>();
+    private final RunningJobs jobs;
     private final Candidates candidates = new Candidates();
 
     /** Shared by the node's own sessions, so that a lock that was lost in one isn't re-entered in the next. */
@@ -53,6 +54,7 @@ public final class Sessions {
     public Sessions(Calls calls, Duration ttl) {
         this.calls = calls;
         this.ttl = ttl;
+        this.jobs = new RunningJobs(calls);
         calls.port().onLoss(this::lost);
         calls.port().whenStopped().whenComplete((done, error) -> stopped());
     }
@@ -60,6 +62,11 @@ public final class Sessions {
     /** Returns the candidates that stand in the node's own sessions. */
     Candidates candidates() {
         return candidates;
+    }
+
+    /** Returns the jobs that run in any of these sessions. */
+    public RunningJobs jobs() {
+        return jobs;
     }
 
     /** Takes a lock for another service of the library, in the node's own session and with an owner of its own. */

@@ -1,5 +1,9 @@
 package io.sinkron.service.lock;
 
+import io.sinkron.lock.Schedule;
+import io.sinkron.lock.JobTimer;
+import io.sinkron.UnavailableException;
+import io.sinkron.Refusal;
 import io.sinkron.SinkronException;
 import io.sinkron.common.Arguments;
 import io.sinkron.lock.ClusterSemaphore;
@@ -34,14 +38,16 @@ abstract class ThreadLocks implements LockOperations {
     private final Calls calls;
     private final Function<Wanted, Operation<Grant>> acquire;
     private final Candidates candidates;
+    private final RunningJobs jobs;
     private final JdkLocks jdkLocks;
     private final SkippedJobs skipped;
 
     /** @param acquire begins to take locks for the owner that the request names */
-    ThreadLocks(Calls calls, Function<Wanted, Operation<Grant>> acquire, Candidates candidates) {
+    ThreadLocks(Calls calls, Function<Wanted, Operation<Grant>> acquire, Candidates candidates, RunningJobs jobs) {
         this.calls = calls;
         this.acquire = acquire;
         this.candidates = candidates;
+        this.jobs = jobs;
         this.skipped = new SkippedJobs(calls);
         this.jdkLocks = new JdkLocks(calls, request -> begin(Wanted.patient(request), thread()));
     }
@@ -84,7 +90,7 @@ abstract class ThreadLocks implements LockOperations {
         // Each term has an owner of its own, so that it can't re-enter the lock of the term before.
         Election election = new Election(
                 () -> begin(Wanted.patient(request), "candidate-" + calls.nextNumber()), calls, name, task);
-        candidates.start(election);
+        candidates.start(election::start, election::end);
         return election;
     }
 
@@ -98,31 +104,67 @@ abstract class ThreadLocks implements LockOperations {
     }
 
     @Override
-    public boolean runOnce(LockRequest request, long tick, Consumer<? super LockHandle> job) {
+    public JobTimer schedule(String name, Schedule schedule, JobTimer.Job job) {
+        return schedule(name, schedule, job, false);
+    }
+
+    private JobTimer schedule(String name, Schedule schedule, JobTimer.Job job, boolean isUntilDone) {
+        Arguments.name("name", name);
+        Objects.requireNonNull(schedule, "schedule");
         Objects.requireNonNull(job, "job");
-        Optional<Grant> granted = lockForTick(request, tick, false);
-        granted.ifPresent(lock -> {
-            try (lock) {
-                job.accept(lock);
-            }
-        });
-        return granted.isPresent();
+        if (jobs.refusesTimers()) {
+            throw new UnavailableException(new Refusal.Closed());
+        }
+        ScheduleTimer timer =
+                new ScheduleTimer(calls, jobs, name, schedule, new TickAttempts(calls, this, name, job, isUntilDone));
+        candidates.start(timer::start, timer::end);
+        return timer;
+    }
+
+    @Override
+    public JobTimer scheduleUntilDone(String name, Schedule schedule, JobTimer.Job job) {
+        return schedule(name, schedule, job, true);
+    }
+
+    @Override
+    public boolean runOnce(LockRequest request, long tick, Consumer<? super LockHandle> job) {
+        return run(request, tick, job, false);
     }
 
     @Override
     public boolean runUntilDone(LockRequest request, long tick, Consumer<? super LockHandle> job) {
+        return run(request, tick, job, true);
+    }
+
+    private boolean run(LockRequest request, long tick, Consumer<? super LockHandle> job, boolean isUntilDone) {
         Objects.requireNonNull(job, "job");
-        Optional<Grant> granted = lockForTick(request, tick, true);
-        granted.ifPresent(lock -> {
-            try {
-                job.accept(lock);
-            } catch (Throwable failed) {
-                lock.close();
-                throw failed;
-            }
-            new FinishedTick(calls, lock, tick).count();
+        Optional<Grant> granted = lockForTick(request, tick, isUntilDone);
+        if (granted.isEmpty()) {
+            return false;
+        }
+        Grant lock = granted.get();
+        RunningJobs.Run run = jobs.begin(lock, tick).orElseThrow(() -> {
+            // The node would not wait for this job, so its tick goes back.
+            lock.revoke();
+            return new UnavailableException(new Refusal.Closed());
         });
-        return granted.isPresent();
+        boolean mustCount = false;
+        try {
+            job.accept(lock);
+            mustCount = isUntilDone;
+        } finally {
+            run.returned().complete(null);
+            try {
+                if (mustCount) {
+                    new FinishedTick(calls, lock, tick).count();
+                } else {
+                    lock.close();
+                }
+            } finally {
+                jobs.end(run);
+            }
+        }
+        return true;
     }
 
     /** Takes the lock of a job; empty if its tick is past. */

@@ -47,13 +47,15 @@ record Wanted(
         return checked(List.of(request), false, 0, LockRequest.MAX_WAIT);
     }
 
-    /** Returns the request of a job that runs once for a tick. */
+    /** Returns the request of a job with a tick. A job that must get done may wait for any time. */
     static Wanted once(LockRequest request, long tick, boolean isUntilDone) {
         if (request.mode() != LockMode.EXCLUSIVE) {
             throw Arguments.bad(
                     "mode", "mode is " + request.mode() + ", and a job with a tick needs an exclusive lock");
         }
-        return new Wanted(one(request).requests(), false, 0, request.maxWait(), OptionalLong.of(tick), isUntilDone);
+        boolean isEndless = isUntilDone && request.maxWait().compareTo(LONGEST_WAIT) > 0;
+        Wanted lock = isUntilDone ? patient(isEndless ? request.maxWait(LONGEST_WAIT) : request) : one(request);
+        return new Wanted(lock.requests(), false, 0, lock.askedWait(), OptionalLong.of(tick), isUntilDone);
     }
 
     /** Returns a request whose wait has no limit. A wait that is repeated would lose its place in the line. */

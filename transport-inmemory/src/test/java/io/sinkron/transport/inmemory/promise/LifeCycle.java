@@ -20,6 +20,8 @@ import java.util.stream.Stream;
 /** Keeps executors busy, closes nodes, and lets voters leave and return, while the other activities work. */
 final class LifeCycle implements Activity {
     private static final Duration CLOSE_TIME = Duration.ofSeconds(5);
+    /** The longest job, and the second in which the cluster may take its end. */
+    private static final Duration JOB_TIME = Duration.ofSeconds(2);
     /** A closed node is back and ready after this time. */
     private static final Duration BETWEEN_CLOSES = Duration.ofSeconds(3);
 
@@ -83,9 +85,10 @@ final class LifeCycle implements Activity {
         caller.node().close();
         Thread.interrupted();
         lastClosedNanos = run.now();
+        Duration forJobs = run.has(Habit.SCHEDULES) ? JOB_TIME : Duration.ZERO;
         run.check(
                 Promise.STOP_IN_TIME,
-                !run.hasPassed(began, CLOSE_TIME.plusMillis(1_500)) || !run.hasRunSince(closing, began),
+                !run.hasPassed(began, CLOSE_TIME.plusMillis(1_500).plus(forJobs)) || !run.hasRunSince(closing, began),
                 () -> "close took " + Duration.ofNanos(run.now() - began));
         for (Callable<?> call : List.<Callable<?>>of(
                 () -> caller.node().locks().tryLock("late"),

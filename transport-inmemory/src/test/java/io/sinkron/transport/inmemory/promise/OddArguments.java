@@ -1,5 +1,6 @@
 package io.sinkron.transport.inmemory.promise;
 
+import io.sinkron.lock.Schedule;
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.cache.PutOptions;
@@ -116,6 +117,8 @@ final class OddArguments {
             Map<Object, Object> map = new LinkedHashMap<>();
             list(parameters[0]).forEach(key -> map.put(key, "value"));
             return map;
+        } else if (type == Schedule.class) {
+            return Schedule.every(time());
         } else if (type == Message.class) {
             return message(of(parameters[0]));
         }

@@ -1,5 +1,8 @@
 package io.sinkron.transport.inmemory.promise;
 
+import org.junit.jupiter.api.Tag;
+import java.time.temporal.ChronoUnit;
+import io.sinkron.lock.LockHandle;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -89,6 +92,23 @@ class RunUntilDonePromisesTest {
         three.heal();
         assertFalse(three.await(waiting));
         assertTrue(three.await(call(worker, 2, () -> {})));
+    }
+
+    @Test
+    @Tag("slow")
+    void aWaitMayBeOfAnyLengthAtMembersAndClients() {
+        three = new SimulatedNodes(Memory.REPLICATED);
+        LockHandle earlier = three.call(0, () -> three.node(0).locks().lock(JOB));
+        List<CompletableFuture<Boolean>> calls = new ArrayList<>();
+        for (int node : List.of(three.addClient(), 1)) {
+            Duration wait = node == 1 ? ChronoUnit.FOREVER.getDuration() : Duration.ofDays(2);
+            calls.add(three.begin(
+                    node, () -> three.node(node).locks().runUntilDone(JOB.maxWait(wait), 1, lock -> begun.add(node))));
+            three.pass(WORK);
+        }
+        three.pass(LockRequest.MAX_WAIT.plusSeconds(10));
+        three.run(0, earlier::close);
+        assertEquals(List.of(true, false), calls.stream().map(three::await).toList());
     }
 
     @Test

@@ -450,6 +450,11 @@ final class InterceptedNode implements InvocationInterceptor {
         }
 
         @Override
+        public long wallMillis() {
+            return process.platform().wallMillis() + suspendedNanos / 1_000_000;
+        }
+
+        @Override
         public Runnable after(long nanos, Runnable step) {
             timers++;
             return process.platform().after(nanos, step);

@@ -412,6 +412,11 @@ public final class SimulatedProcess {
         }
 
         @Override
+        public long wallMillis() {
+            return node.wallMillis();
+        }
+
+        @Override
         public Runnable after(long nanos, Runnable step) {
             boolean[] isCancelled = new boolean[1];
             node.inProcess(

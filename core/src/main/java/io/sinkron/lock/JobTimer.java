@@ -1,0 +1,31 @@
+package io.sinkron.lock;
+
+import java.time.Instant;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * This process's timer for a scheduled job. {@link LockOperations#schedule} starts it, and closing it ends it. The timers
+ * of other processes go on. Thread-safe.
+ */
+@NullMarked
+public interface JobTimer extends AutoCloseable {
+    /**
+     * Ends the timer, and waits for its job if that is running. After 30 seconds the job is interrupted, and gets one
+     * more second to return. A job that closes its own timer doesn't wait. Closing twice does nothing.
+     */
+    @Override
+    void close();
+
+    /** The work of a scheduled job. */
+    @FunctionalInterface
+    interface Job {
+        /**
+         * Does the work of one tick, on a thread of the timer's own.
+         *
+         * @param due the time of the schedule for which the job runs; the same in every process
+         * @param lock the job's lock, for its fencing token and {@link LockHandle#isValid}; the job must not close it
+         * @throws Exception if the job fails; the failure is logged, and the timer goes on
+         */
+        void run(Instant due, LockHandle lock) throws Exception;
+    }
+}

@@ -1,0 +1,75 @@
+package io.sinkron.lock;
+
+import io.sinkron.common.Arguments;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.util.Objects;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The times at which a job of {@link LockOperations#schedule} is due. Any rule is a function from one time to the next:
+ *
+ * <pre>{@code
+ * Schedule nightly = Schedule.dailyAt(LocalTime.of(2, 30), ZoneId.of("Europe/Berlin"));
+ * Schedule hourly = after -> after.truncatedTo(ChronoUnit.HOURS).plusSeconds(3_600);
+ * }</pre>
+ *
+ * <p>All processes must arrive at the same times, whenever they ask. So {@code after -> after.plusSeconds(60)} is no
+ * schedule: each process would have times of its own, and run the job for them. Name the zone too, because the
+ * machines' default zones may differ.
+ */
+@NullMarked
+@FunctionalInterface
+public interface Schedule {
+    /**
+     * Returns the first time at which the job is due, strictly after a given time.
+     *
+     * @param after any time
+     * @return a later time; null if the job is never due again
+     */
+    @Nullable
+    Instant next(Instant after);
+
+    /**
+     * Returns the schedule that is due at each multiple of a period since 1970-01-01T00:00Z. So a period of 15 minutes
+     * is due at the full quarters of an hour, and one of 24 hours at midnight in UTC.
+     *
+     * @param period whole milliseconds, from 1 ms to 36,500 days
+     * @return the schedule
+     * @throws IllegalArgumentException if the period is out of range, or has a fraction of a millisecond
+     */
+    static Schedule every(Duration period) {
+        long millis = Arguments.millis("period", period, 1, Duration.ofDays(36_500).toMillis());
+        if (!period.equals(Duration.ofMillis(millis))) {
+            throw Arguments.bad("period", "period is " + period + ", allowed are whole milliseconds");
+        }
+        return after -> Instant.ofEpochMilli((Math.floorDiv(after.toEpochMilli(), millis) + 1) * millis);
+    }
+
+    /**
+     * Returns the schedule that is due once on each day, at a time of a zone. If the zone's clocks skip that time, the
+     * job is due later by the length of the gap: at 03:30 in place of 02:30. If they show it twice, the first one counts.
+     *
+     * @param time the time of day
+     * @param zone the zone whose clocks show it
+     * @return the schedule
+     */
+    static Schedule dailyAt(LocalTime time, ZoneId zone) {
+        Objects.requireNonNull(time, "time");
+        Objects.requireNonNull(zone, "zone");
+        return after -> {
+            // A gap just before midnight moves the time of the day before into this day.
+            for (LocalDate day = LocalDate.ofInstant(after, zone).minusDays(1); ; day = day.plusDays(1)) {
+                Instant due = ZonedDateTime.of(day, time, zone).toInstant();
+                if (due.isAfter(after)) {
+                    return due;
+                }
+            }
+        };
+    }
+}

@@ -1,0 +1,156 @@
+package io.sinkron.service.lock;
+
+import io.sinkron.runtime.Platform;
+import io.sinkron.service.Calls;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The jobs that run in this process, in any session. A node that closes waits for them before it gives their locks up.
+ * Thread-safe.
+ */
+@NullMarked
+public final class RunningJobs {
+    /** How long a close waits for a job: as long as it waits for a handler by default. */
+    static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
+
+    /** How long a close waits for an interrupted job to return, and for the cluster to take the end of a job. */
+    static final Duration LAST_STEPS = Duration.ofSeconds(1);
+
+    private static final Logger LOG = LoggerFactory.getLogger(RunningJobs.class);
+
+    private final Calls calls;
+    private final Set<Run> runs = new LinkedHashSet<>();
+    private boolean areTimersStopped;
+    private boolean isClosed;
+
+    /**
+     * A job on its thread, or a timer's thread with all jobs that it begins.
+     *
+     * @param stopTimer empty for a thread of the application, which a close never interrupts
+     * @param returned done when the application's code has returned
+     * @param ended done when its tick is counted and its lock released, too
+     */
+    record Run(
+            String job,
+            Thread thread,
+            Optional<Runnable> stopTimer,
+            CompletableFuture<Void> returned,
+            CompletableFuture<Void> ended) {}
+
+    RunningJobs(Calls calls) {
+        this.calls = calls;
+    }
+
+    /** Begins a job on the calling thread; empty if the node closes. A running job may still begin others. */
+    Optional<Run> begin(Grant lock, long tick) {
+        Optional<Run> run = beginHere(lock.name());
+        if (run.isPresent()) {
+            var unused = lock.whenLost().thenRun(() -> tellLoss(lock.name(), tick));
+        }
+        return run;
+    }
+
+    private synchronized Optional<Run> beginHere(String job) {
+        Thread thread = Thread.currentThread();
+        boolean isRefused = isClosed && runs.stream().noneMatch(run -> run.thread() == thread);
+        return isRefused ? Optional.empty() : Optional.of(add(job, thread, Optional.empty()));
+    }
+
+    private void tellLoss(String job, long tick) {
+        LOG.warn("The job '{}' has lost its lock while it ran for its tick {}", job, tick);
+    }
+
+    /** Begins the thread of a timer; empty if the node closes. */
+    synchronized Optional<Run> begin(String job, Thread thread, Runnable stopTimer) {
+        return areTimersStopped ? Optional.empty() : Optional.of(add(job, thread, Optional.of(stopTimer)));
+    }
+
+    private Run add(String job, Thread thread, Optional<Runnable> stopTimer) {
+        Run run = new Run(job, thread, stopTimer, new CompletableFuture<>(), new CompletableFuture<>());
+        runs.add(run);
+        return run;
+    }
+
+    /** Whether the node closes or has stopped, so that a new timer would never run its job. */
+    synchronized boolean refusesTimers() {
+        return areTimersStopped || calls.port().whenStopped().isDone();
+    }
+
+    void end(Run run) {
+        synchronized (this) {
+            runs.remove(run);
+        }
+        run.returned().complete(null);
+        run.ended().complete(null);
+    }
+
+    private synchronized List<Run> stopTimers() {
+        areTimersStopped = true;
+        return List.copyOf(runs);
+    }
+
+    private synchronized List<Run> refuseJobs() {
+        isClosed = true;
+        return List.copyOf(runs);
+    }
+
+    /**
+     * Stops the timers, and waits for the running jobs. A later call doesn't wait for the same jobs again.
+     *
+     * @param longest the most time for all of it
+     * @param closeConsumers waits for the handlers meanwhile. They may begin jobs until it returns
+     */
+    public void close(Duration longest, Runnable closeConsumers) {
+        Platform platform = calls.platform();
+        long began = platform.nanos();
+        for (Run run : stopTimers()) {
+            run.stopTimer().ifPresent(Runnable::run);
+            if (run.thread() == Thread.currentThread()) {
+                // A job that closes its own node can't return before the close does.
+                end(run);
+            }
+        }
+        closeConsumers.run();
+        List<Run> open = refuseJobs();
+        long lastStepsNanos = Math.min(LAST_STEPS.toNanos(), longest.toNanos() / 4);
+        long forJobsNanos = Math.min(CLOSE_TIMEOUT.toNanos(), longest.toNanos() - lastStepsNanos);
+        await(open, Run::returned, forJobsNanos - (platform.nanos() - began));
+        List<Run> awaited = new ArrayList<>();
+        for (Run run : open) {
+            if (run.returned().isDone()) {
+                awaited.add(run);
+            } else if (run.stopTimer().isPresent()) {
+                run.thread().interrupt();
+                awaited.add(run);
+            }
+        }
+        open.stream()
+                .filter(run -> !run.returned().isDone())
+                .map(Run::job)
+                .distinct()
+                .forEach(job -> LOG.warn(
+                        "Node {} stops although its job '{}' still runs; let the job return sooner, or let it send a"
+                                + " message for long work",
+                        calls.port().status().self(),
+                        job));
+        await(awaited, Run::ended, Math.min(lastStepsNanos, longest.toNanos() - (platform.nanos() - began)));
+        open.forEach(this::end);
+    }
+
+    /** A node that has stopped holds no lock that a job could still use. */
+    private void await(List<Run> open, Function<Run, CompletableFuture<Void>> step, long nanos) {
+        CompletableFuture<Void> all = LossNotice.all(open.stream().map(step).toList());
+        calls.platform()
+                .awaitUninterruptibly(CompletableFuture.anyOf(all, calls.port().whenStopped()), Math.max(0, nanos));
+    }
+}

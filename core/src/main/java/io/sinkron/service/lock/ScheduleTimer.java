@@ -1,0 +1,205 @@
+package io.sinkron.service.lock;
+
+import io.sinkron.common.Arguments;
+import io.sinkron.lock.JobTimer;
+import io.sinkron.lock.Schedule;
+import io.sinkron.runtime.Platform;
+import io.sinkron.service.Calls;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the times at which a job is due, and hands each to {@link TickAttempts}. It has a thread only while a tick is
+ * due. The schedule and the job run on that thread. Thread-safe.
+ */
+@NullMarked
+final class ScheduleTimer implements JobTimer {
+    /** The wall clock may be set, and timers stand still while the machine is suspended. So it is read this often. */
+    private static final Duration LOOK = Duration.ofSeconds(1);
+
+    /** The most missed ticks that are passed in search of the latest one. Beyond that, the next one is awaited. */
+    private static final int MAX_MISSED = 100_000;
+
+    private final Calls calls;
+    private final Platform platform;
+    private final RunningJobs jobs;
+    private final String name;
+    private final Schedule schedule;
+    private final TickAttempts attempts;
+    private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+    /** The next tick; empty if the schedule has none. */
+    private volatile Optional<Instant> due;
+
+    /** What the wall clock showed when {@link #due} was found. */
+    private volatile Instant plannedAt;
+
+    private volatile boolean mustCatchUp;
+    private Runnable cancelLook = () -> {};
+    private @Nullable Thread thread;
+
+    /** Asks the schedule for the first tick, so that the caller gets the failure of a broken one. */
+    ScheduleTimer(Calls calls, RunningJobs jobs, String name, Schedule schedule, TickAttempts attempts) {
+        this.calls = calls;
+        this.platform = calls.platform();
+        this.jobs = jobs;
+        this.name = name;
+        this.schedule = schedule;
+        this.attempts = attempts;
+        this.mustCatchUp = attempts.isUntilDone();
+        this.plannedAt = now();
+        this.due = next(schedule, plannedAt);
+    }
+
+    private static Optional<Instant> next(Schedule schedule, Instant after) {
+        Instant next = schedule.next(after);
+        if (next != null && !next.isAfter(after)) {
+            throw Arguments.bad("schedule", "schedule gives " + next + " after " + after + ", allowed is a later time");
+        }
+        return Optional.ofNullable(next);
+    }
+
+    private Instant now() {
+        return Instant.ofEpochMilli(platform.wallMillis());
+    }
+
+    /** @param onEnd runs when the timer has ended */
+    void start(Runnable onEnd) {
+        var unused = ended.thenRun(onEnd);
+        look();
+    }
+
+    /** Starts the thread if a tick is due. Runs no code of the application. */
+    private synchronized void look() {
+        Instant now = now();
+        if (attempts.isStopped() || (due.isEmpty() && !mustCatchUp)) {
+            ended.complete(null);
+        } else if (mustCatchUp || isDue(now) || wasSetBack(now)) {
+            startThread();
+        } else {
+            Instant next = due.orElseThrow();
+            Duration pause = next.isAfter(now.plus(LOOK)) ? LOOK : Duration.between(now, next);
+            cancelLook = platform.after(pause.toNanos(), this::look);
+        }
+    }
+
+    private boolean isDue(Instant now) {
+        return due.filter(next -> !next.isAfter(now)).isPresent();
+    }
+
+    /** A tick that was planned by a clock that was ahead may be years away. */
+    private boolean wasSetBack(Instant now) {
+        return now.isBefore(plannedAt.minus(LOOK));
+    }
+
+    private synchronized void startThread() {
+        CompletableFuture<Void> over = new CompletableFuture<>();
+        Thread next = platform.thread("sinkron-" + calls.port().status().self() + "-job-" + name, () -> {
+            try {
+                runDueTicks();
+            } finally {
+                over.complete(null);
+            }
+        });
+        Platform.preferLoader(next, loader);
+        Optional<RunningJobs.Run> run = jobs.begin(name, next, attempts::stop);
+        if (run.isEmpty()) {
+            ended.complete(null);
+            return;
+        }
+        thread = next;
+        var unused = over.thenRun(() -> threadEnded(run.get(), Duration.ZERO));
+        try {
+            next.start();
+        } catch (OutOfMemoryError noThread) {
+            attempts.report("gets no thread, and tries again: " + noThread.getMessage(), null);
+            threadEnded(run.get(), LOOK);
+        }
+    }
+
+    private void threadEnded(RunningJobs.Run run, Duration pause) {
+        synchronized (this) {
+            thread = null;
+            if (attempts.isStopped()) {
+                ended.complete(null);
+            } else {
+                cancelLook = platform.after(pause.toNanos(), this::look);
+            }
+        }
+        jobs.end(run);
+    }
+
+    private void runDueTicks() {
+        if (mustCatchUp) {
+            mustCatchUp = false;
+            attempts.lastDone(due).flatMap(this::plan).filter(missed -> !missed.isAfter(now()))
+                    .ifPresent(missed -> due = Optional.of(missed));
+        }
+        if (wasSetBack(now())) {
+            plannedAt = now();
+            due = plan(plannedAt);
+        }
+        while (isDue(now()) && !attempts.isStopped()) {
+            plannedAt = now();
+            Instant first = due.orElseThrow();
+            Instant tick = first;
+            due = plan(tick);
+            int missed = 0;
+            for (; isDue(plannedAt) && missed < MAX_MISSED; missed++) {
+                tick = due.orElseThrow();
+                due = plan(tick);
+            }
+            if (missed > 0) {
+                attempts.missed(first, missed);
+            }
+            if (isDue(plannedAt)) {
+                due = plan(plannedAt);
+            } else {
+                attempts.run(tick, due);
+            }
+        }
+    }
+
+    /** A schedule that fails would fail again for the same time, so it has no further tick. */
+    private Optional<Instant> plan(Instant after) {
+        try {
+            return next(schedule, after);
+        } catch (RuntimeException | Error failed) {
+            attempts.report("has no tick after " + after + ", because its schedule has failed: " + failed, failed);
+            return Optional.empty();
+        }
+    }
+
+    /** Begins no further tick. Returns at once; done when a running job has returned. */
+    CompletableFuture<Void> end() {
+        attempts.stop();
+        synchronized (this) {
+            cancelLook.run();
+            if (thread == null) {
+                ended.complete(null);
+            }
+        }
+        return ended;
+    }
+
+    private synchronized Optional<Thread> thread() {
+        return Optional.ofNullable(thread);
+    }
+
+    @Override
+    public void close() {
+        var unused = end();
+        if (thread().filter(own -> own == Thread.currentThread()).isEmpty()
+                && !platform.awaitUninterruptibly(ended, RunningJobs.CLOSE_TIMEOUT.toNanos())) {
+            thread().ifPresent(Thread::interrupt);
+            platform.awaitUninterruptibly(ended, RunningJobs.LAST_STEPS.toNanos());
+            // A later close doesn't wait again for a job that ignores its interrupt.
+            ended.complete(null);
+        }
+    }
+}

@@ -1,0 +1,260 @@
+package io.sinkron.service.lock;
+
+import io.sinkron.CallOptions;
+import io.sinkron.IndeterminateException;
+import io.sinkron.SinkronException;
+import io.sinkron.cluster.Member;
+import io.sinkron.cluster.NodeStatus;
+import io.sinkron.lock.JobTimer;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockOperations;
+import io.sinkron.lock.LockRequest;
+import io.sinkron.lock.LockTimeoutException;
+import io.sinkron.lock.NotHolderException;
+import io.sinkron.lock.SessionExpiredException;
+import io.sinkron.machine.lock.LockAnswer.Ticks;
+import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.runtime.Platform;
+import io.sinkron.service.Blocking;
+import io.sinkron.service.Calls;
+import io.sinkron.service.Refusals;
+import io.sinkron.service.Request;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the ticks of one timer through {@code runOnce} or {@code runUntilDone}. It repeats a call that fails until the
+ * following tick is due, and tells of each tick that it gives up. The timer's thread uses it; any thread may stop it.
+ */
+@NullMarked
+final class TickAttempts {
+    private static final Logger LOG = LoggerFactory.getLogger(JobTimer.class);
+
+    /** How far a tick may be ahead of the members' wall clocks. No process could run the job until its time has come. */
+    private static final Duration MAX_LEAD = Duration.ofMinutes(5);
+
+    private static final Duration OUTAGE_PAUSE = Duration.ofMillis(200);
+    private static final Duration FIRST_RETRY_PAUSE = Duration.ofSeconds(1);
+    private static final Duration LONGEST_RETRY_PAUSE = Duration.ofMinutes(5);
+
+    /**
+     * How long a call goes on after a stop. If the cluster has just granted the tick, the other processes have skipped
+     * it, and it would be lost with the call. A call that takes longer waits in line.
+     */
+    private static final Duration GRANT_TIME = Duration.ofSeconds(1);
+
+    private final Calls calls;
+    private final Platform platform;
+    private final LockOperations locks;
+    private final String name;
+    private final JobTimer.Job job;
+    private final boolean isUntilDone;
+    private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+
+    /** The thread that waits for the cluster, and may be interrupted for a stop; null while a job runs. */
+    private @Nullable Thread asking;
+
+    private long askedNanos;
+
+    /** Whether the last call has begun the job. */
+    private boolean hasBegun;
+
+    /** Carries what a job has thrown through the call that runs it. */
+    private static final class JobFailed extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        JobFailed(Throwable thrown) {
+            super(null, thrown, false, false);
+        }
+    }
+
+    TickAttempts(Calls calls, LockOperations locks, String name, JobTimer.Job job, boolean isUntilDone) {
+        this.calls = calls;
+        this.platform = calls.platform();
+        this.locks = locks;
+        this.name = name;
+        this.job = job;
+        this.isUntilDone = isUntilDone;
+    }
+
+    boolean isUntilDone() {
+        return isUntilDone;
+    }
+
+    boolean isStopped() {
+        return stopped.isDone();
+    }
+
+    /** Begins no further call, and ends a wait in line. A job that is running goes on. Returns at once. */
+    void stop() {
+        if (stopped.complete(null)) {
+            endWait();
+        }
+    }
+
+    private synchronized void endWait() {
+        if (asking == null) {
+            return;
+        }
+        long left = askedNanos + GRANT_TIME.toNanos() - platform.nanos();
+        if (left > 0) {
+            platform.after(left, this::endWait);
+        } else {
+            asking.interrupt();
+        }
+    }
+
+    /** Makes a call that a stop ends; empty if the timer has stopped. */
+    private <T> Optional<T> ask(Supplier<T> call) {
+        synchronized (this) {
+            if (isStopped()) {
+                return Optional.empty();
+            }
+            asking = Thread.currentThread();
+            askedNanos = platform.nanos();
+        }
+        try {
+            return Optional.of(call.get());
+        } finally {
+            answered();
+        }
+    }
+
+    /** An interrupt was meant for the wait or for the job, whichever has just ended. */
+    private synchronized void answered() {
+        asking = null;
+        Thread.interrupted();
+    }
+
+    /** Returns the last tick that counts; empty if there is none, or the cluster doesn't tell until the next is due. */
+    Optional<Instant> lastDone(Optional<Instant> following) {
+        Request read = Request.replicate(new LockCommand.ReadTicks(name, "", 1));
+        do {
+            try {
+                return ask(() -> Blocking.join(() ->
+                                calls.call(read, CallOptions.DEFAULT, answer -> Refusals.expect(answer, Ticks.class))))
+                        .flatMap(page -> page.ticks().stream().findFirst())
+                        .filter(last -> last.name().equals(name))
+                        .map(last -> Instant.ofEpochMilli(last.tick()));
+            } catch (SinkronException | IllegalArgumentException failed) {
+                if (!mayPass(failed)) {
+                    break;
+                }
+            }
+        } while (pause(OUTAGE_PAUSE, following));
+        return Optional.empty();
+    }
+
+    /** Returns when the tick has run here or elsewhere, or is given up. */
+    void run(Instant tick, Optional<Instant> following) {
+        Duration retryPause = FIRST_RETRY_PAUSE;
+        while (!isAhead(tick)) {
+            hasBegun = false;
+            try {
+                LockRequest request = LockRequest.exclusive(name).maxWait(until(following, LockRequest.MAX_WAIT));
+                var unused = ask(() -> isUntilDone
+                                ? locks.runUntilDone(request, tick.toEpochMilli(), lock -> work(tick, lock))
+                                : locks.runOnce(request, tick.toEpochMilli(), lock -> work(tick, lock)));
+                return;
+            } catch (JobFailed failed) {
+                report("has failed for its tick " + tick + ": " + failed.getCause(), failed.getCause());
+                if (!isUntilDone || !pause(retryPause, following)) {
+                    return;
+                }
+            } catch (LockTimeoutException held) {
+                if (!pause(Duration.ZERO, following)) {
+                    LOG.info("The job '{}' skips its tick {} here, because its lock is still held", name, tick);
+                    return;
+                }
+            } catch (SinkronException | IllegalArgumentException failed) {
+                if (!mayPass(failed) || !pause(hasBegun ? retryPause : OUTAGE_PAUSE, following)) {
+                    if (!isStopped()) {
+                        report("skips its tick " + tick + " at this node: " + failed.getMessage(), null);
+                    }
+                    return;
+                }
+            }
+            if (hasBegun) {
+                retryPause = shorter(retryPause.multipliedBy(2), LONGEST_RETRY_PAUSE);
+            }
+        }
+    }
+
+    private void work(Instant tick, LockHandle lock) {
+        answered();
+        hasBegun = true;
+        try {
+            job.run(tick, lock);
+        } catch (Throwable thrown) {
+            throw new JobFailed(thrown);
+        }
+    }
+
+    /** The cluster gives the tick of such a call back, and other processes may have skipped it meanwhile. */
+    private static boolean mayPass(RuntimeException failure) {
+        return (failure instanceof SinkronException refused && refused.isRetryable())
+                || failure instanceof IndeterminateException
+                || failure instanceof SessionExpiredException
+                || failure instanceof NotHolderException;
+    }
+
+    /** Compares a tick with the median of the members' wall clocks, if they tell them. */
+    private boolean isAhead(Instant tick) {
+        NodeStatus status = calls.port().status();
+        List<Member> members = status.view().members();
+        if (members.isEmpty()
+                || members.stream().anyMatch(member -> member.clockGapMillis().isEmpty())) {
+            return false;
+        }
+        long[] clocks = members.stream()
+                .mapToLong(member -> member.id().equals(status.self())
+                        ? platform.wallMillis()
+                        : status.clusterTimeMillis() + member.clockGapMillis().orElseThrow())
+                .sorted()
+                .toArray();
+        Instant median = Instant.ofEpochMilli(clocks[clocks.length / 2]);
+        boolean isAhead = tick.isAfter(median.plus(MAX_LEAD));
+        if (isAhead) {
+            report("skips its tick " + tick + " at this node, whose clock is ahead: the members' show " + median, null);
+        }
+        return isAhead;
+    }
+
+    /** Waits, and returns whether another attempt is in time. */
+    private boolean pause(Duration length, Optional<Instant> following) {
+        platform.awaitUninterruptibly(stopped, until(following, length).toNanos());
+        return !isStopped() && !until(following, OUTAGE_PAUSE).isZero();
+    }
+
+    /** Returns the time until the following tick, from zero to {@code longest}. */
+    private Duration until(Optional<Instant> following, Duration longest) {
+        Instant now = Instant.ofEpochMilli(platform.wallMillis());
+        Duration left = following
+                .filter(next -> next.isBefore(now.plus(longest)))
+                .map(next -> Duration.between(now, next))
+                .orElse(longest);
+        return left.isNegative() ? Duration.ZERO : left;
+    }
+
+    private static Duration shorter(Duration one, Duration other) {
+        return one.compareTo(other) < 0 ? one : other;
+    }
+
+    /** Tells of ticks that passed while this timer was busy or stood still. Other processes may have run them. */
+    void missed(Instant first, int count) {
+        LOG.info("The job '{}' skips {} tick(s) from {} on here, because a later one is due", name, count, first);
+    }
+
+    /** @param trouble continues a sentence that begins with the job */
+    void report(String trouble, @Nullable Throwable cause) {
+        LOG.warn("The job '{}' {}", name, trouble, cause);
+    }
+}
