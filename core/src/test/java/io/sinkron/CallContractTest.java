@@ -222,7 +222,8 @@ class CallContractTest {
             return List.of(entries);
         } else if (type == LockRequest.class) {
             LockRequest tooLong = LockRequest.exclusive("a").maxWait(Duration.ofDays(1));
-            boolean hasLongestWait = !Set.of("tryLock", "runUntilDone").contains(parameter.getDeclaringExecutable().getName());
+            boolean hasLongestWait = !Set.of("tryLock", "runUntilDone")
+                    .contains(parameter.getDeclaringExecutable().getName());
             return List.of(
                     LockRequest.exclusive("x".repeat(600)), hasLongestWait ? tooLong : tooLong.label("x".repeat(600)));
         } else if (type == Message.class) {

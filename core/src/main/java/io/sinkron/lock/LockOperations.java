@@ -145,7 +145,7 @@ public interface LockOperations {
      * }</pre>
      *
      * <ul>
-     * <li>A job that throws is logged. Its tick is used, and the next one comes.
+     * <li>A job that throws is logged, and is the finding {@code job-failed}. Its tick is used, and the next one comes.
      * <li>While the cluster is away, or the job of an earlier tick still runs, a tick waits until the following one is
      *     due. Then it is skipped, and logged. Ticks that fall due while no process has a timer are skipped too.
      * <li>The timer goes by this machine's wall clock. It skips a tick that is more than five minutes ahead of the
@@ -204,7 +204,7 @@ public interface LockOperations {
      * <li>If the call fails with a {@link SinkronException} before the job has begun, even with an unknown outcome, its
      *     tick is given back as soon as this node reaches the cluster. Repeat the call: others may have got false.
      *     If this process exits instead, the tick may be lost. {@link #runUntilDone} loses none.
-     * <li>A job that loses its lock while it runs is logged. The call still
+     * <li>A job that loses its lock while it runs is logged, and is the finding {@code job-lost-lock}. The call still
      *     returns true. Closing the node waits up to 30 seconds for a running job.
      * </ul>
      *

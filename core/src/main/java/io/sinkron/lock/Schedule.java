@@ -44,7 +44,8 @@ public interface Schedule {
      * @throws IllegalArgumentException if the period is out of range, or has a fraction of a millisecond
      */
     static Schedule every(Duration period) {
-        long millis = Arguments.millis("period", period, 1, Duration.ofDays(36_500).toMillis());
+        long millis =
+                Arguments.millis("period", period, 1, Duration.ofDays(36_500).toMillis());
         if (!period.equals(Duration.ofMillis(millis))) {
             throw Arguments.bad("period", "period is " + period + ", allowed are whole milliseconds");
         }

@@ -376,7 +376,10 @@ final class LockModel {
             }
             List<LevelImage> images = new ArrayList<>(levels.count);
             for (Level level = levels.first; level != null; level = level.next) {
-                images.add(new LevelImage(Optional.ofNullable(level.key), level.isReader ? LevelImage.READER : level.tokenBefore, List.copyOf(level.ids)));
+                images.add(new LevelImage(
+                        Optional.ofNullable(level.key),
+                        level.isReader ? LevelImage.READER : level.tokenBefore,
+                        List.copyOf(level.ids)));
             }
             return images;
         }

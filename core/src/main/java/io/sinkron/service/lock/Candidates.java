@@ -1,11 +1,11 @@
 package io.sinkron.service.lock;
 
-import java.util.function.Supplier;
-import java.util.function.Consumer;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /** The candidates and the timers of jobs in a session or at a node, which end with it. Thread-safe. */

@@ -36,8 +36,8 @@ public final class Locks extends ThreadLocks implements LockService {
 
     @Override
     public CompletableFuture<LockSession> openSessionAsync(Duration itsTtl, String label) {
-        return Calls.checked(
-                () -> sessions.open(itsTtl, label, new Claims()).future(session -> new SessionLocks(calls, session, sessions.jobs())));
+        return Calls.checked(() -> sessions.open(itsTtl, label, new Claims())
+                .future(session -> new SessionLocks(calls, session, sessions.jobs())));
     }
 
     @Override

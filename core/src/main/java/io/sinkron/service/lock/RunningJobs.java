@@ -1,5 +1,7 @@
 package io.sinkron.service.lock;
 
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.runtime.Platform;
 import io.sinkron.service.Calls;
 import java.time.Duration;
@@ -66,8 +68,12 @@ public final class RunningJobs {
         return isRefused ? Optional.empty() : Optional.of(add(job, thread, Optional.empty()));
     }
 
+    /** It is logged apart from the finding, because a node that stops lists no findings. */
     private void tellLoss(String job, long tick) {
-        LOG.warn("The job '{}' has lost its lock while it ran for its tick {}", job, tick);
+        Finding finding = FindingCode.JOB_LOST_LOCK.finding(
+                job, "the job '" + job + "' has lost its lock while it ran for its tick " + tick);
+        LOG.warn("Node {}: {}", calls.port().status().self(), finding);
+        calls.port().happened(finding);
     }
 
     /** Begins the thread of a timer; empty if the node closes. */

@@ -137,7 +137,9 @@ final class ScheduleTimer implements JobTimer {
     private void runDueTicks() {
         if (mustCatchUp) {
             mustCatchUp = false;
-            attempts.lastDone(due).flatMap(this::plan).filter(missed -> !missed.isAfter(now()))
+            attempts.lastDone(due)
+                    .flatMap(this::plan)
+                    .filter(missed -> !missed.isAfter(now()))
                     .ifPresent(missed -> due = Optional.of(missed));
         }
         if (wasSetBack(now())) {

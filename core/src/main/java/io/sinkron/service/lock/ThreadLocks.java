@@ -1,18 +1,18 @@
 package io.sinkron.service.lock;
 
-import io.sinkron.lock.Schedule;
-import io.sinkron.lock.JobTimer;
-import io.sinkron.UnavailableException;
 import io.sinkron.Refusal;
 import io.sinkron.SinkronException;
+import io.sinkron.UnavailableException;
 import io.sinkron.common.Arguments;
 import io.sinkron.lock.ClusterSemaphore;
+import io.sinkron.lock.JobTimer;
 import io.sinkron.lock.LeaderElection;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockOperations;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockTimeoutException;
+import io.sinkron.lock.Schedule;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.runtime.Failures;
 import io.sinkron.service.Blocking;

@@ -1,6 +1,7 @@
 package io.sinkron.service.lock;
 
 import io.sinkron.CallOptions;
+import io.sinkron.FindingCode;
 import io.sinkron.IndeterminateException;
 import io.sinkron.SinkronException;
 import io.sinkron.cluster.Member;
@@ -160,9 +161,11 @@ final class TickAttempts {
             hasBegun = false;
             try {
                 LockRequest request = LockRequest.exclusive(name).maxWait(until(following, LockRequest.MAX_WAIT));
-                var unused = ask(() -> isUntilDone
+                ask(() -> isUntilDone
                                 ? locks.runUntilDone(request, tick.toEpochMilli(), lock -> work(tick, lock))
-                                : locks.runOnce(request, tick.toEpochMilli(), lock -> work(tick, lock)));
+                                : locks.runOnce(request, tick.toEpochMilli(), lock -> work(tick, lock)))
+                        .filter(hasRun -> hasRun)
+                        .ifPresent(hasRun -> calls.port().resolved(FindingCode.JOB_FAILED, name));
                 return;
             } catch (JobFailed failed) {
                 report("has failed for its tick " + tick + ": " + failed.getCause(), failed.getCause());
@@ -256,5 +259,6 @@ final class TickAttempts {
     /** @param trouble continues a sentence that begins with the job */
     void report(String trouble, @Nullable Throwable cause) {
         LOG.warn("The job '{}' {}", name, trouble, cause);
+        calls.port().happened(FindingCode.JOB_FAILED.finding(name, "the job '" + name + "' " + trouble));
     }
 }

@@ -1,6 +1,5 @@
 package io.sinkron.transport.inmemory.promise;
 
-import java.util.concurrent.locks.ReadWriteLock;
 import static io.sinkron.lock.LockRequest.exclusive;
 import static io.sinkron.lock.LockRequest.shared;
 import static io.sinkron.transport.inmemory.sim.SimulatedNodes.assertBetween;
@@ -29,6 +28,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.ReadWriteLock;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -265,7 +265,9 @@ class LockPromisesTest {
             } finally {
                 rates.writeLock().unlock();
             }
-            assertTrue(locks(client).tryLock(LockRequest.exclusive("rates").owner("writer")).isEmpty());
+            assertTrue(locks(client)
+                    .tryLock(LockRequest.exclusive("rates").owner("writer"))
+                    .isEmpty());
             locks(client).lock(LockRequest.shared("rates").owner("reader")).close();
             rates.readLock().unlock();
         });

@@ -1,11 +1,11 @@
 package io.sinkron.transport.inmemory.promise;
 
-import io.sinkron.lock.Schedule;
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockRequest;
+import io.sinkron.lock.Schedule;
 import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.QueueSettings;

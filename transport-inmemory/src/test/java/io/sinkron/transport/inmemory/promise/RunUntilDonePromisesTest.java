@@ -1,8 +1,5 @@
 package io.sinkron.transport.inmemory.promise;
 
-import org.junit.jupiter.api.Tag;
-import java.time.temporal.ChronoUnit;
-import io.sinkron.lock.LockHandle;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,15 +8,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.BadRequestException;
 import io.sinkron.IndeterminateException;
 import io.sinkron.common.FeatureLevel;
+import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.NotHolderException;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The promises of {@code runUntilDone} that need one exact story. {@link Finishing} checks them under all habits. */

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.UnavailableException;
 import io.sinkron.lock.JobTimer;
 import io.sinkron.lock.LockHandle;
@@ -26,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -53,6 +56,13 @@ class SchedulePromisesTest {
         return three.node(node).locks();
     }
 
+    private List<String> findings(int node, FindingCode code) {
+        return three.node(node).cluster().findings().stream()
+                .filter(code::matches)
+                .map(Finding::subject)
+                .toList();
+    }
+
     private void assertEachTickRanOnce() {
         assertEquals(
                 IntStream.range(0, runs.size())
@@ -73,7 +83,8 @@ class SchedulePromisesTest {
         List<JobTimer> timers = nodes.stream()
                 .map(node -> locks(node).schedule(JOB, OFTEN, (due, lock) -> {
                     runs.add(due);
-                    assertTrue(lock.isValid() && due.toEpochMilli() <= three.host(node).wallMillis());
+                    assertTrue(lock.isValid()
+                            && due.toEpochMilli() <= three.host(node).wallMillis());
                     if (runs.size() == 2) {
                         throw new IOException("the printer is away");
                     }
@@ -81,6 +92,11 @@ class SchedulePromisesTest {
                 .toList();
         three.until(() -> runs.size() == 2);
         three.pass(ofMillis(100));
+        assertEquals(
+                List.of(JOB),
+                nodes.stream()
+                        .flatMap(node -> findings(node, FindingCode.JOB_FAILED).stream())
+                        .toList());
         three.until(() -> runs.size() == 5);
         IntStream.range(0, 3).forEach(i -> three.run(nodes.get(i), timers.get(i)::close));
         three.pass(PERIOD.multipliedBy(2));
@@ -89,6 +105,7 @@ class SchedulePromisesTest {
     }
 
     @Test
+    @Tag("slow")
     void aTickWaitsForTheEndOfAnOutageAndOfAnEarlierRun() {
         int worker = (three.leader() + 1) % 3;
         locks(worker).schedule(JOB, SELDOM, (due, lock) -> runs.add(due));
@@ -117,15 +134,18 @@ class SchedulePromisesTest {
     }
 
     @Test
+    @Tag("slow")
     void aClockThatIsAheadUsesNoTickAndItsTimerWorksOnceItIsSet() {
         int client = three.addClient();
         three.host(client).setWallClock(Duration.ofDays(400).toMillis());
         locks(client).schedule(JOB, OFTEN, (due, lock) -> runs.add(due));
         three.pass(ofSeconds(3));
         assertEquals(List.of(), runs);
+        assertEquals(List.of(JOB), findings(client, FindingCode.JOB_FAILED));
         three.host(client).setWallClock(0);
         three.until(() -> runs.size() == 2);
         assertEachTickRanOnce();
+        assertEquals(List.of(), findings(client, FindingCode.JOB_FAILED));
     }
 
     @Test
@@ -141,9 +161,11 @@ class SchedulePromisesTest {
         three.run(0, session::close);
         three.pass(ofSeconds(3));
         assertEquals(List.of("breaks", "ends"), ran.stream().sorted().toList());
+        assertEquals(List.of("breaks"), findings(0, FindingCode.JOB_FAILED));
     }
 
     @Test
+    @Tag("slow")
     void aJobUntilDoneIsRepeatedAfterGrowingPausesAndByTheNextProcess() {
         List<Duration> times = new ArrayList<>();
         locks(0).scheduleUntilDone(JOB, SELDOM, (due, lock) -> {
@@ -165,6 +187,7 @@ class SchedulePromisesTest {
     }
 
     @Test
+    @Tag("slow")
     void closingATimerWaitsForItsJobButNotForItsPlaceInLine() {
         List<Integer> working = new ArrayList<>();
         List<JobTimer> timers = IntStream.range(0, 2)
@@ -180,6 +203,7 @@ class SchedulePromisesTest {
         assertBetween(Duration.ZERO, ofMillis(100), timeOf(1 - worker, timers.get(1 - worker)::close));
         assertBetween(ofMillis(2_700), ofSeconds(3), timeOf(worker, timers.get(worker)::close));
         assertEquals(1, runs.size());
+        assertEquals(List.of(), findings(1 - worker, FindingCode.JOB_FAILED));
     }
 
     @ParameterizedTest
@@ -213,6 +237,7 @@ class SchedulePromisesTest {
     }
 
     @Test
+    @Tag("slow")
     void aCloseInterruptsAScheduledJobAfterThirtySecondsAndAShutdownSooner() {
         List<Integer> interrupted = new ArrayList<>();
         for (int node : List.of(0, 1)) {
@@ -239,11 +264,12 @@ class SchedulePromisesTest {
     @Test
     void aJobThatLosesItsLockIsAFindingAndKeepsItsResult() {
         assertTrue(three.call(0, () -> locks(0).runOnce("well", 1, lock -> {})));
-        CompletableFuture<Boolean> robbed = three.begin(
-                0, () -> locks(0).runOnce(JOB, 1, lock -> three.sleepUninterruptibly(0, ofSeconds(1))));
+        CompletableFuture<Boolean> robbed =
+                three.begin(0, () -> locks(0).runOnce(JOB, 1, lock -> three.sleepUninterruptibly(0, ofSeconds(1))));
         three.pass(ofMillis(100));
         three.run(1, () -> locks(1).administration().forceRelease(JOB));
         three.pass(ofMillis(100));
+        assertEquals(List.of(JOB), findings(0, FindingCode.JOB_LOST_LOCK));
         assertTrue(three.await(robbed));
     }
 }

@@ -37,8 +37,14 @@ public final class FindingInvariants implements WorldObserver {
     private static final Set<String> CAUSES = Set.of("member-unreachable", "disk-slow", "disk-full", "state-full");
 
     /** The codes that tell of a past event, and stay for 15 minutes after it. */
-    private static final Set<String> OF_THE_PAST =
-            Set.of("messages-dropped", "ids-forgotten", "queue-lost-writes", "lock-limit", "run-once-refused");
+    private static final Set<String> OF_THE_PAST = Set.of(
+            "messages-dropped",
+            "ids-forgotten",
+            "queue-lost-writes",
+            "lock-limit",
+            "run-once-refused",
+            "job-failed",
+            "job-lost-lock");
 
     /** A cause of failures: the trouble of a service, or a limit of the lock table. */
     private record Cause(SimulatedHost host, Object what) {}
