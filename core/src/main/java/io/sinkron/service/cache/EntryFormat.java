@@ -15,7 +15,10 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The encoding of a cache's keys and values in their lines. The cache without a name stores values as its codec makes
@@ -33,6 +36,8 @@ import java.util.function.IntSupplier;
  * {@link #ENDLESS_MILLIS} after its load, so every release knows its age. Thread-safe.
  */
 final class EntryFormat<K, V> {
+    private static final Logger LOG = LoggerFactory.getLogger(EntryFormat.class);
+
     private static final int LOADED = CacheKeys.LOADED;
     private static final int IDLE = 2;
 
@@ -48,6 +53,7 @@ final class EntryFormat<K, V> {
     private final boolean hasHead;
 
     private final IntSupplier level;
+    private final AtomicLong oversized = new AtomicLong();
 
     /** @param level returns the cluster's feature level */
     EntryFormat(CacheConfig<K, V> config, int maxValueBytes, IntSupplier level) {
@@ -105,7 +111,24 @@ final class EntryFormat<K, V> {
             throw failed(config.values(), "value", shown(key), failed);
         }
         Arguments.size("value", bytes.size(), "bytes", 0, maxValueBytes - (hasHead ? 1 + Long.BYTES : 0));
+        if (bytes.size() >= config.maxStoredBytes().orElse(Long.MAX_VALUE)) {
+            warnOfOversized(bytes.size());
+        }
         return bytes;
+    }
+
+    /** The write of such a value succeeds, so no caller learns of it. The first is logged, the second, the fourth… */
+    private void warnOfOversized(int bytes) {
+        long count = oversized.incrementAndGet();
+        if (Long.bitCount(count) == 1) {
+            LOG.warn(
+                    "A value of {} bytes is not kept in the cache '{}', whose maxStoredBytes is {}; {} such in all."
+                            + " Raise the bound if such values are to be cached",
+                    bytes,
+                    config.name(),
+                    config.maxStoredBytes().orElseThrow(),
+                    count);
+        }
     }
 
     /**
