@@ -126,11 +126,6 @@ public final class Findings {
         }
     }
 
-    /** Whether a finding names a cause for which the calls of its services are unavailable or time out. */
-    public static boolean explainsFailures(Finding finding) {
-        return finding.severity() == Finding.Severity.CRITICAL || FindingCode.MEMBER_UNREACHABLE.matches(finding);
-    }
-
     /** Takes an event of the node. Those that tell of trouble become findings. */
     public void published(NodeEvent event) {
         if (event instanceof NodeEvent.IdsForgotten forgotten) {
