@@ -75,6 +75,9 @@ public enum FindingCode {
     REDIS_FULL(ERROR, "Let consumers take messages, delete what is not needed, or raise maxmemory.", QUEUES, CACHES),
     /** Redis is configured so that it can lose what it has acknowledged. */
     REDIS_NOT_DURABLE(WARNING, "Change the configuration of Redis as the message says.", QUEUES, CACHES),
+    /** A connection to Redis has failed because the JVM had no direct memory left for its socket. */
+    DIRECT_MEMORY_FULL(
+            ERROR, "Raise -XX:MaxDirectMemorySize, or find out what else in the process takes it.", QUEUES, CACHES),
     /** A queue came back from its store older than what was acknowledged. */
     QUEUE_LOST_WRITES(
             ERROR, "Send the missing messages again, and check how the store persists and replicates.", QUEUES),

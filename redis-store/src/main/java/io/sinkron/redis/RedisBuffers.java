@@ -17,6 +17,7 @@ import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.stream.ChunkedStream;
 import io.netty.handler.stream.ChunkedWriteHandler;
 import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -63,13 +64,8 @@ final class RedisBuffers implements NettyCustomizer {
         Shortage last = shortage;
         return last == null || nanos.getAsLong() - last.atNanos() >= LISTED.toNanos()
                 ? List.of()
-                : List.of(new Finding(
-                        "direct-memory-full",
-                        Finding.Severity.ERROR,
-                        java.util.Set.of(io.sinkron.ServiceKind.QUEUES, io.sinkron.ServiceKind.CACHES),
-                        "",
-                        "a connection to Redis got no direct memory (-XX:MaxDirectMemorySize): " + last.reason(),
-                        "Raise -XX:MaxDirectMemorySize."));
+                : List.of(FindingCode.DIRECT_MEMORY_FULL.finding(
+                        "a connection to Redis got no direct memory (-XX:MaxDirectMemorySize): " + last.reason()));
     }
 
     /** Gives out heap buffers, unless a socket asks for a direct one. */
