@@ -78,7 +78,7 @@ import org.slf4j.LoggerFactory;
  * <pre>{@code
  * try (Sinkron node = Sinkron.builder()
  *         .node("n1")
- *         .members("n1=10.0.0.1:7400,n2=10.0.0.2:7400,n3=10.0.0.3:7400")
+ *         .members("n1=10.0.0.1:7401,n2=10.0.0.2:7401,n3=10.0.0.3:7401")
  *         .transport(NettyTransport.create())
  *         .dataDirectory(Path.of("data/n1"))
  *         .start()) {
@@ -154,7 +154,7 @@ public final class Sinkron implements AutoCloseable {
      * sessions, its locks and its places in their lines stay.
      *
      * <pre>{@code
-     * try (Sinkron client = Sinkron.client().servers("sinkron.shop.svc:7400").transport(NettyTransport.create()).start()) {
+     * try (Sinkron client = Sinkron.client().servers("sinkron.shop.svc:7401").transport(NettyTransport.create()).start()) {
      *     client.awaitReady(Duration.ofMinutes(1));
      *     client.queue("mails", Codec.utf8()).send("hello");
      * }
@@ -429,23 +429,36 @@ public final class Sinkron implements AutoCloseable {
          *
          * @return the client
          * @throws IOException if the transport can't start
-         * @throws IllegalArgumentException if the servers or the transport are missing
+         * @throws IllegalArgumentException if the servers are missing or are URLs, or if there is no transport
          */
         public Sinkron start() throws IOException {
-            if (transport == null || servers.isEmpty()) {
-                Optional.ofNullable(transport).ifPresent(EventLoop::close);
-                throw new IllegalArgumentException(
-                        "a client needs servers(\"10.0.0.1:7400\") and a transport, such as NettyTransport.create()");
-            }
+            Transport carrier = checkedTransport();
             NodeId id = ClientIds.of(name, new SecureRandom().nextLong());
             ClientOptions options = new ClientOptions(id, servers, maxCommandBytes, cache);
             SystemPlatform platform = new SystemPlatform("sinkron-" + id);
             return over(
-                    ClientLoop.start(cluster, options, transport, platform),
+                    ClientLoop.start(cluster, options, carrier, platform),
                     options.forServices(),
                     platform,
                     callbacks,
                     sessionTtl);
+        }
+
+        /** Checks the servers, and returns the transport to reach them by. */
+        private Transport checkedTransport() {
+            try {
+                if (servers.isEmpty()) {
+                    throw new IllegalArgumentException("a client needs servers(\"10.0.0.1:7401\")");
+                }
+                DefaultTransport.refuseUrls(servers);
+            } catch (IllegalArgumentException refused) {
+                Optional.ofNullable(transport).ifPresent(EventLoop::close);
+                throw refused;
+            }
+            return Optional.ofNullable(transport)
+                    .or(DefaultTransport::create)
+                    .orElseThrow(() ->
+                            new IllegalArgumentException("a client needs a transport: " + DefaultTransport.ADVICE));
         }
     }
 
@@ -542,7 +555,7 @@ public final class Sinkron implements AutoCloseable {
          * Names the nodes that found the cluster, this one among them, with their addresses. Use the same text on all nodes. Once the cluster exists, its log has the members, and this text only
          * helps to find them.
          *
-         * @param members such as {@code n1=10.0.0.1:7400,n2=10.0.0.2:7400,n3=10.0.0.3:7400}; one to seven
+         * @param members such as {@code n1=10.0.0.1:7401,n2=10.0.0.2:7401,n3=10.0.0.3:7401}; one to seven
          * @return this builder
          * @throws IllegalArgumentException if the text isn't of this form, or names a node twice
          */
@@ -598,11 +611,11 @@ public final class Sinkron implements AutoCloseable {
          * <pre>{@code
          * Sinkron n4 = Sinkron.builder()
          *         .node("n4")
-         *         .join("n1=10.0.0.1:7400,n2=10.0.0.2:7400,n3=10.0.0.3:7400,n4=10.0.0.4:7400")
+         *         .join("n1=10.0.0.1:7401,n2=10.0.0.2:7401,n3=10.0.0.3:7401,n4=10.0.0.4:7401")
          *         .transport(NettyTransport.create())
          *         .dataDirectory(Path.of("data/n4"))
          *         .start();
-         * n1.cluster().addVoter("n4", "10.0.0.4:7400");     // at any member
+         * n1.cluster().addVoter("n4", "10.0.0.4:7401");     // at any member
          * }</pre>
          *
          * @param members the present members and this node, in the form of {@link #members}. A transport with an
@@ -638,7 +651,12 @@ public final class Sinkron implements AutoCloseable {
         }
 
         /**
-         * Sets the transport that carries messages to the other nodes. Required unless this node is alone.
+         * Sets the transport that carries messages to the other nodes. If {@link #members} or {@link #join(String)} names
+         * other nodes with their addresses, the default is {@code NettyTransport.create()}, which has no TLS. That needs
+         * {@code sinkron-transport-netty} on the class path, or among the modules that yours requires.
+         *
+         * <p>A node that is its cluster's only member has no default transport, and so opens no port. Give it one if
+         * clients or further members shall reach it.
          *
          * @param carrier owned and closed by the node
          * @return this builder
@@ -1042,8 +1060,16 @@ public final class Sinkron implements AutoCloseable {
             if (founders.isEmpty() && !isJoining) {
                 founders.put(node, "");
             }
-            if (transport != null) {
-                transport.configure(node, isJoining ? peers : founders);
+            Transport carrier = transport;
+            boolean hasOwnAddress = !peers.getOrDefault(node, "").isEmpty();
+            if (carrier == null && hasOwnAddress && (isJoining || founders.size() > 1)) {
+                carrier = DefaultTransport.create().orElse(null);
+            } else if (carrier == null && hasOwnAddress) {
+                LOG.info(
+                        "{} is the only member, and opens no port. If clients shall reach it, call transport(…)", node);
+            }
+            if (carrier != null) {
+                carrier.configure(node, isJoining ? peers : founders);
             }
             if (lease.durationNanos() < raft.electionTimeoutMinNanos()) {
                 throw new IllegalArgumentException("leaseDuration is " + Duration.ofNanos(lease.durationNanos())
@@ -1072,18 +1098,20 @@ public final class Sinkron implements AutoCloseable {
                             queueOptions,
                             cacheOptions)
                     .withUpgradeDelay(upgradeDelay);
-            if (transport == null && (options.founders().size() > 1 || isJoining)) {
-                throw new IllegalArgumentException("a cluster of more than one node needs a transport");
+            if (carrier == null && (options.founders().size() > 1 || isJoining)) {
+                throw new IllegalArgumentException("a cluster of more than one node needs a transport: "
+                        + (hasOwnAddress ? "" : "name the members with their addresses, this node among them, and ")
+                        + DefaultTransport.ADVICE);
             }
-            if (transport != null && transport.maxMessageBytes() < options.longestMessageBytes()) {
+            if (carrier != null && carrier.maxMessageBytes() < options.longestMessageBytes()) {
                 throw new IllegalArgumentException("the transport carries messages of up to "
-                        + transport.maxMessageBytes() + " bytes, and this node's limits allow "
+                        + carrier.maxMessageBytes() + " bytes, and this node's limits allow "
                         + options.longestMessageBytes() + ": raise maxFrameBytes, or lower maxCommandBytes");
             }
             return new Parts(
                     cluster,
                     options,
-                    transport == null ? new LoneTransport() : transport,
+                    carrier == null ? new LoneTransport() : carrier,
                     space.open(new ClusterRecovery.DirectoryOwner(node, cluster).toString()),
                     Optional.ofNullable(queueStore),
                     Optional.ofNullable(memoryStore),

@@ -38,7 +38,8 @@ class DirectMemoryTest {
         Path output = directory.resolve("output");
         try (RedisProcess redis = RedisProcess.start()) {
             Process application = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                            Path.of(System.getProperty("java.home"), "bin", "java")
+                                    .toString(),
                             "-XX:MaxDirectMemorySize=10M",
                             "-XX:TieredStopAtLevel=1",
                             "-Xmx384m",
@@ -66,7 +67,9 @@ class DirectMemoryTest {
         public static void main(String[] arguments) throws Exception {
             AtomicLong nanos = new AtomicLong();
             try (RedisStores stores = RedisStores.connect(
-                    arguments[0], RedisOptions.DEFAULT.withTimeouts(PATIENCE, PATIENCE), RedisStores.Parts.real().withNanos(nanos::get))) {
+                    arguments[0],
+                    RedisOptions.DEFAULT.withTimeouts(PATIENCE, PATIENCE),
+                    RedisStores.Parts.real().withNanos(nanos::get))) {
                 QueueStore store = stores.queueStore();
                 assertServes(stores);
                 carryLongMessages(store);

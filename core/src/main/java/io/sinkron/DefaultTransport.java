@@ -1,0 +1,48 @@
+package io.sinkron;
+
+import io.sinkron.spi.Transport;
+import java.util.Collection;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/** The transport of a node or client that has addresses, and was given no transport. */
+@NullMarked
+final class DefaultTransport {
+    /** Completes an error message about a missing transport. */
+    static final String ADVICE = "add sinkron-transport-netty to the class path (a module must also require"
+            + " io.sinkron.transport.netty), or call transport(…)";
+
+    /** It is found by its name, because the core must not depend on Netty. */
+    private static final String NETTY = "io.sinkron.transport.netty.NettyTransport";
+
+    private DefaultTransport() {}
+
+    /** Returns a new Netty transport; empty if that module is not on the path. */
+    static Optional<Transport> create() {
+        try {
+            return Optional.of(
+                    (Transport) Class.forName(NETTY).getMethod("create").invoke(null));
+        } catch (ClassNotFoundException absent) {
+            return Optional.empty();
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("the Netty transport can't be created: " + e.getCause(), e);
+        }
+    }
+
+    /**
+     * Refuses the URLs of the HTTP API, which are easily mistaken for the members' addresses.
+     *
+     * @throws IllegalArgumentException for such a URL
+     */
+    static void refuseUrls(Collection<String> servers) {
+        for (String address : servers) {
+            if (address.toLowerCase(Locale.ROOT).matches("https?://.*")) {
+                String url = address.replaceFirst("//.*@", "//");
+                String host = url.replaceFirst("[^/]*//(\\[[^]]*]|[^:/?#]*).*", "$1");
+                throw new IllegalArgumentException("'" + url + "' in servers is a URL of the HTTP API. A client needs"
+                        + " host:port with the port of the members, as in servers(\"" + host + ":7401\")");
+            }
+        }
+    }
+}
