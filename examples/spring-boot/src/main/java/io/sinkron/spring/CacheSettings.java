@@ -128,11 +128,13 @@ final class CacheSettings {
         return new CacheSetup(
                 config(cache, level),
                 this.<Class<?>>option(cache, CacheOptions::type),
-                option(cache, CacheOptions::values) == SinkronProperties.Values.LOCAL);
+                option(cache, CacheOptions::values) == SinkronProperties.Values.LOCAL,
+                !Boolean.FALSE.equals(option(cache, CacheOptions::transactionAware)),
+                option(cache, CacheOptions::loadTimeout));
     }
 
     CacheConfig<String, Bytes> config(String cache, int level) {
-        CacheConfig.Builder<String, Bytes> config = CacheConfig.builder(cache, Codec.utf8(), STORED);
+        CacheConfig.Builder<String, Bytes> config = CacheConfig.builder(CacheSetup.storedName(cache), Codec.utf8(), STORED);
         takenOver.forEach(option -> option.accept(config));
         if (defaults != null) {
             apply("cache-defaults.", defaults, config);

@@ -1,7 +1,8 @@
 package io.sinkron.spring;
 
-import io.sinkron.spring.cache.CacheKey;
+import io.sinkron.spring.cache.KeyText;
 import org.jspecify.annotations.NullMarked;
+import org.springframework.util.Assert;
 
 /** Turns the keys of locks into texts that are equal in all processes for equal keys. */
 @NullMarked
@@ -10,6 +11,12 @@ final class KeyTexts {
 
     /** @throws IllegalArgumentException if a part of the key has no text but its identity */
     static String of(Object key) {
-        return CacheKey.of(key);
+        return KeyText.of(key, part -> {
+            Assert.isTrue(
+                    !KeyText.isWithoutText(part),
+                    () -> "A key of " + part.getClass() + " differs from process to process: make it a record, give it a"
+                            + " toString() with all that equals() compares, or choose another key");
+            return null;
+        });
     }
 }

@@ -191,8 +191,9 @@ record SinkronProperties(
      * @param durability When a write is answered.
      * @param readMode How fresh a copy must be.
      * @param partitionPolicy Whether the cache may serve old values while this node is cut off.
-     * @param loadTimeout The longest load of a method with sync = true.
+     * @param loadTimeout The time after which a method with sync = true is interrupted. By default it never is.
      * @param timeout The longest call of the cluster.
+     * @param transactionAware Whether a transaction's writes wait for its commit. True by default.
      */
     record CacheOptions(
             @Nullable Class<?> type,
@@ -206,5 +207,6 @@ record SinkronProperties(
             @Nullable ReadMode readMode,
             @Nullable PartitionPolicy partitionPolicy,
             @Nullable Duration loadTimeout,
-            @Nullable Duration timeout) {}
+            @Nullable Duration timeout,
+            @Nullable Boolean transactionAware) {}
 }

@@ -171,7 +171,10 @@ final class RandomValues {
         return oneOf(() -> map, () -> new HashMap<>(map), () -> new TreeMap<>(map), () -> Map.copyOf(map));
     }
 
-    /** Writes down all that a program can see of such a value. It shares no code with the starter's check. */
+    /**
+     * Writes down all that a program can see of such a value, except whether two of its parts are one object. It shares
+     * no code with the starter's check.
+     */
     static String describe(Object value) {
         IdentityHashMap<Object, String> seen = new IdentityHashMap<>();
         seen.put(Item.NONE, "NONE");
@@ -206,6 +209,7 @@ final class RandomValues {
         }
         StringBuilder text = new StringBuilder(value.getClass().getName()).append('(');
         parts.forEach(part -> text.append(describe(part, seen)).append(", "));
+        seen.remove(value);
         return text.append(')').toString();
     }
 

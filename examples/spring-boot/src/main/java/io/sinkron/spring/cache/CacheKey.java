@@ -1,96 +1,41 @@
 package io.sinkron.spring.cache;
 
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.Arrays;
-import java.util.Collection;
-import java.util.Date;
-import java.util.HexFormat;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.DirectFieldAccessor;
-import org.springframework.cache.interceptor.SimpleKey;
-import org.springframework.util.Assert;
-import org.springframework.util.ClassUtils;
-import org.springframework.util.ObjectUtils;
 
-/** Turns the keys of Spring's caches and lock registries into texts that are equal in all processes for equal keys. */
+/**
+ * A key of one of Spring's caches. Its text names the entry in the cluster. Different keys may have the same text,
+ * because a {@code toString()} needn't show every field. So an entry also stores a digest of its key's fields, and a
+ * hit compares it.
+ *
+ * @param fields that digest, or {@link #NO_FIELDS} if the text alone tells this key from all others
+ */
 @NullMarked
-public final class CacheKey {
-    /** Leaves room for a cache's name within the name of a lock. */
-    private static final int MAX_BYTES = 400;
+record CacheKey(String text, long fields) {
+    static final long NO_FIELDS = 0;
 
-    private CacheKey() {}
-
-    /** Returns the text of a key, and refuses a key of which a part has no text but its identity. */
-    public static String of(Object key) {
-        String text = text(key);
-        if (text.length() <= MAX_BYTES / 3) {
-            return text;
+    static CacheKey of(Object key) {
+        Texts texts = new Texts();
+        String text = KeyText.of(key, texts);
+        if (texts.isComplete) {
+            return new CacheKey(text, NO_FIELDS);
         }
-        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        if (bytes.length <= MAX_BYTES) {
-            return text;
-        }
-        try {
-            return "#"
-                    + HexFormat.of()
-                            .formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException(impossible);
-        }
+        String exact = KeyText.whole(key, part -> KeyFields.hidesState(part) ? KeyFields.exact(part) : null);
+        return new CacheKey(text, ByteBuffer.wrap(KeyText.digest(exact)).getLong() | 1);
     }
 
-    @SuppressWarnings("JavaUtilDate") // an application's key may be one
-    private static String text(@Nullable Object key) {
-        if (key == null || key instanceof Number || key instanceof Boolean) {
-            return String.valueOf(key);
-        } else if (key instanceof CharSequence || key instanceof Character || key instanceof UUID) {
-            return quoted(key.toString());
-        } else if (key instanceof Enum<?> constant) {
-            return constant.getDeclaringClass().getName() + "." + constant.name();
-        } else if (key instanceof Date date) {
-            return "Date(" + date.getTime() + ")";
-        } else if (key instanceof SimpleKey) {
-            // Its own text is the same for ("a, b", "c") and ("a", "b, c").
-            return "SimpleKey" + text(new DirectFieldAccessor(key).getPropertyValue("params"));
-        } else if (key instanceof Optional<?> optional) {
-            return "Optional" + list(optional.stream().map(CacheKey::text));
-        } else if (key instanceof Map<?, ?> map) {
-            return "Map"
-                    + list(map.entrySet().stream()
-                            .map(pair -> text(pair.getKey()) + "=" + text(pair.getValue()))
-                            .sorted());
-        } else if (key instanceof Set<?> set) {
-            return "Set" + list(set.stream().map(CacheKey::text).sorted());
-        } else if (key instanceof Collection<?> parts) {
-            return list(parts.stream().map(CacheKey::text));
-        } else if (key.getClass().isArray()) {
-            return text(Arrays.asList(ObjectUtils.toObjectArray(key)));
-        } else if (key instanceof Record) {
-            return key.getClass().getName()
-                    + list(Stream.of(key.getClass().getRecordComponents())
-                            .map(part -> text(new DirectFieldAccessor(key).getPropertyValue(part.getName()))));
+    /** Gives a text to the parts that have none, and notes whether the key's text may leave something out. */
+    private static final class Texts implements KeyText.Parts {
+        private boolean isComplete = true;
+
+        @Override
+        public @Nullable String write(Object part) {
+            if (!KeyFields.hidesState(part)) {
+                return null;
+            }
+            isComplete = false;
+            return KeyText.isWithoutText(part) ? KeyFields.portable(part) : null;
         }
-        Assert.isTrue(
-                ClassUtils.getMethod(key.getClass(), "toString").getDeclaringClass() != Object.class,
-                () -> "A key of " + key.getClass() + " differs from process to process: make it a record, give it a"
-                        + " toString() with all that equals() compares, or choose another key");
-        return key.getClass().getName() + quoted(key.toString());
-    }
-
-    private static String quoted(String text) {
-        return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
-    }
-
-    private static String list(Stream<String> parts) {
-        return parts.collect(Collectors.joining(",", "[", "]"));
     }
 }

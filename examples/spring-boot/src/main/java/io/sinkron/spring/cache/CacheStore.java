@@ -12,6 +12,8 @@ import io.sinkron.UnavailableException;
 import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
+import io.sinkron.spring.cache.EvictionLog.OwnClear;
+import io.sinkron.spring.cache.EvictionLog.Since;
 import io.sinkron.spring.support.Futures;
 import java.time.Duration;
 import java.util.Objects;
@@ -19,6 +21,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +36,7 @@ import org.springframework.cache.Cache;
  * a miss writes a mark, or finds another entry, and the loaded value is valid only for that version. An eviction or a
  * write removes the mark.
  *
- * <p>Values are encoded on the calling thread. Only {@link #read} blocks. Thread-safe.
+ * <p>Only {@link #read} blocks. Thread-safe.
  */
 @NullMarked
 final class CacheStore {
@@ -56,27 +60,27 @@ final class CacheStore {
 
     private final CacheOutage outage;
     private final CallOptions options;
+    private final boolean isTransactionAware;
 
     /** A load that may be stored, and the entry that stood when it began. */
-    record Miss(String key, CacheEntry<Bytes> entry) {}
+    record Miss(CacheKey key, CacheEntry<Bytes> entry) {}
 
-    /** A value with its stored form, which is null if the value stays local. */
-    record Encoded(@Nullable Object value, @Nullable Bytes stored) {}
+    /** A transaction's put after its commit: the mark that it has written, and what it has then learnt of the key. */
+    record Prepared(Optional<Miss> miss, Since since) {
+        /** Nothing is known, so the key is only evicted. */
+        static final Prepared FAILED = new Prepared(Optional.empty(), Since.EVICTED);
+    }
 
-    CacheStore(
-            Sinkron node,
-            CoherentCache<String, Bytes> entries,
-            CacheValues values,
-            @Nullable EvictionLog evictions,
-            boolean isRequired) {
-        this.entries = entries;
+    CacheStore(Sinkron node, CacheSetup setup, CacheValues values, @Nullable EvictionLog evictions, boolean isRequired) {
+        this.entries = node.cache(setup.config());
         this.values = values;
+        this.isTransactionAware = setup.isTransactionAware();
         this.objects = new LocalObjects(entries.config().maxEntries());
         this.evictions = evictions;
         this.options = CallOptions.DEFAULT.within(entries.config().timeout());
         // The probe removes a text that no key has.
         this.outage = new CacheOutage(
-                node, entries.name(), isRequired, () -> entries.removeAsync("()", options), this::recordAndRemove);
+                node, values.name(), isRequired, () -> entries.removeAsync("()", options), this::recordAndRemove);
     }
 
     CoherentCache<String, Bytes> entries() {
@@ -87,8 +91,13 @@ final class CacheStore {
         return values;
     }
 
-    Encoded encode(ValueType type, @Nullable Object value) {
-        return new Encoded(value, values.encode(type, value));
+    /** Returns the name that the application uses for the cache. */
+    String name() {
+        return values.name();
+    }
+
+    boolean isTransactionAware() {
+        return isTransactionAware;
     }
 
     // Reads
@@ -120,60 +129,83 @@ final class CacheStore {
         return local.isPresent() ? completedFuture(local) : ifServed(() -> entries.getAsync(key, options), ABSENT);
     }
 
-    /** Returns the value of an entry, or null if the caller must load it. */
-    Cache.@Nullable ValueWrapper value(String key, Optional<CacheEntry<Bytes>> entry, ValueType type) {
+    /**
+     * Returns the value of an entry, or null if the caller must load it.
+     *
+     * @param isDirect tells whether the read is {@linkplain DirectCalls direct}; asked only where that matters
+     */
+    Cache.@Nullable ValueWrapper value(
+            CacheKey key, Optional<CacheEntry<Bytes>> entry, ValueType type, BooleanSupplier isDirect) {
         if (entry.isEmpty()) {
             return null;
         }
         Cache.ValueWrapper local = objects.find(key, entry.get());
         if (local != null) {
-            return local.get() == null || type.rawClass().isInstance(local.get()) ? local : null;
+            return type.admits(local.get()) ? local : null;
         }
-        return isShared(entry.get().value()) ? values.decode(type, entry.get().value()) : null;
+        Bytes stored = entry.get().value();
+        return isReadable(key, stored, isDirect) ? values.decode(key.text(), type, stored) : null;
     }
 
-    static boolean isShared(Bytes stored) {
+    /**
+     * Returns whether an entry has JSON for this key and this kind of reader. An entry of an older release doesn't name
+     * its key's fields. An annotated method loads it again, but a direct reader has no other source.
+     */
+    static boolean isReadable(CacheKey key, Bytes stored, BooleanSupplier isDirect) {
+        if (!isShared(stored) || isOfAnotherKey(key, stored)) {
+            return false;
+        }
+        boolean isCertain = StoredJson.keyFields(stored) == key.fields() && !isForDirectReads(stored);
+        return isCertain || isDirect.getAsBoolean();
+    }
+
+    static boolean isForDirectReads(Bytes stored) {
+        return StoredJson.basis(stored) != StoredJson.FOR_ALL;
+    }
+
+    private static boolean isShared(Bytes stored) {
         return !stored.equals(MARK) && !LocalObjects.isToken(stored);
+    }
+
+    private static boolean isOfAnotherKey(CacheKey key, Bytes stored) {
+        long fields = StoredJson.keyFields(stored);
+        return fields != CacheKey.NO_FIELDS && fields != key.fields();
     }
 
     // Loads
 
     /** Begins a load, given what its read has found. The result is empty if the load's value can't be stored. */
-    CompletableFuture<Optional<Miss>> mark(String key, Optional<CacheEntry<Bytes>> found) {
+    CompletableFuture<Optional<Miss>> mark(CacheKey key, Optional<CacheEntry<Bytes>> found) {
         if (found.isPresent()) {
             return completedFuture(found.filter(entry -> !entry.isStale()).map(entry -> new Miss(key, entry)));
         }
         return ifServed(
-                () -> entries.putAsync(key, MARK, AS_MARK, options)
+                () -> entries.putAsync(key.text(), MARK, AS_MARK, options)
                         .thenApply(version -> Optional.of(new Miss(key, new CacheEntry<>(MARK, version, 0, false)))),
                 Optional.empty());
     }
 
     /** Stores a loaded value unless the entry has changed since the miss. The result is whether it was written. */
     CompletableFuture<Boolean> fill(Miss miss, Encoded loaded) {
-        Bytes stored = loaded.stored();
-        if (stored != null) {
-            objects.forget(miss.key());
-            return replace(miss, stored)
-                    .exceptionallyCompose(failure -> isTooLarge(failure, stored)
-                            ? fill(miss, new Encoded(loaded.value(), null))
-                            : CompletableFuture.failedFuture(failure));
-        }
+        CacheKey key = miss.key();
+        Bytes found = miss.entry().value();
         long basis = LocalObjects.basis(miss.entry());
-        objects.keep(miss.key(), basis, loaded.value());
-        // Any other entry already has the cache's time to live, and other instances may rely on it.
-        return miss.entry().value().equals(MARK) ? replace(miss, LocalObjects.token(basis)) : completedFuture(false);
-    }
-
-    /** Stores a value that a transaction has loaded, unless its snapshot may be older than a change of the key. */
-    CompletableFuture<Boolean> fill(Miss miss, Encoded loaded, long beganNanos) {
-        return ifServed(() -> mayHaveChanged(miss.key(), beganNanos), true)
-                .thenCompose(isOld -> isOld ? completedFuture(false) : fill(miss, loaded));
+        // The entry stays if other instances may rely on it for their local objects. It also stays if it belongs to
+        // another key with the same text, or the two keys would evict each other in turn. It already has the cache's
+        // time to live, and this value lasts as long as it does.
+        if (!found.equals(MARK) && (loaded.json() == null || isOfAnotherKey(key, found))) {
+            objects.keep(key, basis, loaded.value());
+            return completedFuture(false);
+        }
+        return replace(miss, entryFor(key, loaded, basis))
+                .exceptionallyCompose(failure -> isTooLarge(failure, loaded)
+                        ? fill(miss, Encoded.local(loaded.value()))
+                        : CompletableFuture.failedFuture(failure));
     }
 
     private CompletableFuture<Boolean> replace(Miss miss, Bytes stored) {
         return ifServed(
-                () -> entries.replaceIfVersionAsync(miss.key(), miss.entry().version(), stored, AS_VALUE, options)
+                () -> entries.replaceIfVersionAsync(miss.key().text(), miss.entry().version(), stored, AS_VALUE, options)
                         .thenApply(OptionalLong::isPresent)
                         .whenComplete((isWritten, failure) -> {
                             if (failure != null) {
@@ -184,122 +216,159 @@ final class CacheStore {
                 false);
     }
 
-    /** Returns the entry for a value that is about to be written without a mark. */
-    Bytes entryFor(String key, Encoded value) {
-        if (value.stored() != null) {
+    /** Returns the entry for a value that is about to be written, and keeps the object unless its JSON is exact. */
+    private Bytes entryFor(CacheKey key, Encoded value, long basis) {
+        if (value.isExact()) {
             objects.forget(key);
-            return value.stored();
+        } else {
+            objects.keep(key, basis, value.value());
         }
-        // Negative, so that it equals no version.
-        long basis = ThreadLocalRandom.current().nextLong() | Long.MIN_VALUE;
-        objects.keep(key, basis, value.value());
-        return LocalObjects.token(basis);
+        StoredJson json = value.json();
+        return json == null ? LocalObjects.token(basis) : json.write(key.fields(), value.isExact() ? StoredJson.FOR_ALL : basis);
+    }
+
+    /** Returns the basis of a value that is written without a mark. It is negative, so that it equals no version. */
+    private static long newBasis() {
+        return ThreadLocalRandom.current().nextLong() | Long.MIN_VALUE;
     }
 
     /** Returns whether the cluster has refused a value for its size. Later values of that size stay local. */
-    boolean isTooLarge(Throwable failure, Bytes stored) {
-        boolean isTooLarge = Futures.cause(failure) instanceof BadRequestException bad
-                && bad.field().equals("value");
-        if (isTooLarge) {
-            values.refused(stored);
+    private boolean isTooLarge(Throwable failure, Encoded value) {
+        StoredJson json = value.json();
+        if (json != null && Futures.cause(failure) instanceof BadRequestException bad && bad.field().equals("value")) {
+            values.refused(json);
+            return true;
         }
-        return isTooLarge;
+        return false;
     }
 
     // Changes
 
-    CompletableFuture<Boolean> put(String key, Encoded value) {
-        return change(key, () -> record(key).thenCompose(recorded -> write(key, value)));
+    CompletableFuture<Boolean> put(CacheKey key, Encoded value) {
+        return change(key.text(), () -> recordWrite(key).thenCompose(recorded -> write(key, value)), false);
     }
 
-    private CompletableFuture<Boolean> write(String key, Encoded value) {
-        Bytes stored = entryFor(key, value);
-        return entries.putAsync(key, stored, AS_VALUE, options)
+    private CompletableFuture<Boolean> write(CacheKey key, Encoded value) {
+        return write(key, entryFor(key, value, newBasis()))
+                .exceptionallyCompose(failure -> isTooLarge(failure, value)
+                        ? write(key, Encoded.local(value.value()))
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private CompletableFuture<Boolean> write(CacheKey key, Bytes stored) {
+        // The old value is outdated, even if there is no room for the new one.
+        return entries.putAsync(key.text(), stored, AS_VALUE, options)
                 .thenApply(version -> true)
-                .exceptionallyCompose(failure -> {
-                    if (value.stored() != null && isTooLarge(failure, stored)) {
-                        return write(key, new Encoded(value.value(), null));
-                    }
-                    // The old value is outdated, even if there is no room for the new one.
-                    return Futures.cause(failure) instanceof StateFullException
-                            ? entries.removeAsync(key, options)
-                            : CompletableFuture.failedFuture(failure);
-                });
-    }
-
-    /**
-     * Writes a value that a transaction has committed. Two transactions may get here in another order than that of
-     * their commits. So the key is evicted instead if it has changed since the begin, or changes during these steps.
-     */
-    CompletableFuture<Boolean> put(String key, Encoded value, long beganNanos) {
-        return change(
-                key,
-                () -> mark(key, ABSENT)
-                        .thenCompose(miss -> mayHaveChanged(key, beganNanos)
-                                .thenCompose(isOld -> record(key)
-                                        .thenCompose(recorded -> isOld || miss.isEmpty()
-                                                ? completedFuture(false)
-                                                : fill(miss.get(), value)))
-                                .thenCompose(isWritten ->
-                                        isWritten ? completedFuture(true) : entries.removeAsync(key, options))));
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StateFullException
+                        ? entries.removeAsync(key.text(), options)
+                        : CompletableFuture.failedFuture(failure));
     }
 
     /** Writes a value if the key still has the entry that was read. The result is true, too, if nothing is stored. */
-    CompletableFuture<Boolean> putIfUnchanged(String key, Optional<CacheEntry<Bytes>> read, Encoded value) {
-        Bytes stored = entryFor(key, value);
+    CompletableFuture<Boolean> putIfUnchanged(CacheKey key, Optional<CacheEntry<Bytes>> read, Encoded value) {
+        Bytes stored = entryFor(key, value, newBasis());
         return ifServed(
-                () -> read.isPresent()
-                        ? entries.replaceIfVersionAsync(key, read.get().version(), stored, AS_VALUE, options)
-                                .thenApply(OptionalLong::isPresent)
-                        : entries.putIfAbsentAsync(key, stored, AS_VALUE, options)
-                                .thenApply(Optional::isEmpty),
-                true);
+                        () -> read.isPresent()
+                                ? entries.replaceIfVersionAsync(key.text(), read.get().version(), stored, AS_VALUE, options)
+                                        .thenApply(OptionalLong::isPresent)
+                                : entries.putIfAbsentAsync(key.text(), stored, AS_VALUE, options)
+                                        .thenApply(Optional::isEmpty),
+                        true)
+                .exceptionallyCompose(failure -> isTooLarge(failure, value)
+                        ? putIfUnchanged(key, read, Encoded.local(value.value()))
+                        : CompletableFuture.failedFuture(failure));
     }
 
     /** Evicts a key, or all keys for null. The result is whether the key had an entry. */
     CompletableFuture<Boolean> evict(@Nullable String key) {
-        return change(key, () -> recordAndRemove(key));
-    }
-
-    /** Evicts within a transaction, which evicts again at its end. Only that second eviction needs a record. */
-    CompletableFuture<Boolean> evictEarly(@Nullable String key) {
-        return change(key, () -> remove(key));
+        return change(key, () -> recordAndRemove(key), false);
     }
 
     private CompletableFuture<Boolean> recordAndRemove(@Nullable String key) {
-        return record(key).thenCompose(recorded -> remove(key));
+        return record(log -> log.recordEviction(entries.name(), key, options), 0L).thenCompose(recorded -> remove(key));
     }
 
     private CompletableFuture<Boolean> remove(@Nullable String key) {
+        values.forget(key);
         if (key == null) {
             objects.clear();
             return entries.invalidateAllAsync(options).thenApply(done -> true);
         }
-        objects.forget(key);
+        // This only frees memory. The objects of keys with fields are invalid without the entry, and leave in time.
+        objects.forget(new CacheKey(key, CacheKey.NO_FIELDS));
         return entries.removeAsync(key, options);
     }
 
-    private CompletableFuture<Boolean> mayHaveChanged(String key, long sinceNanos) {
-        return Objects.requireNonNull(evictions).mayHaveChanged(entries.name(), key, sinceNanos, options);
+    private CompletableFuture<Long> recordWrite(CacheKey key) {
+        return record(log -> log.recordWrite(entries.name(), key.text(), options), 0L);
     }
 
     /** A full cluster may refuse the record, but must still evict. */
-    private CompletableFuture<?> record(@Nullable String key) {
+    private <T> CompletableFuture<T> record(Function<EvictionLog, CompletableFuture<T>> write, T otherwise) {
         return evictions != null
-                ? Futures.unless(
-                        evictions.record(entries.name(), key, options).thenApply(recorded -> true),
-                        StateFullException.class::isInstance,
-                        false)
-                : completedFuture(false);
+                ? Futures.unless(write.apply(evictions), StateFullException.class::isInstance, otherwise)
+                : completedFuture(otherwise);
+    }
+
+    // Transactions
+
+    /** Evicts within a transaction, which evicts again at its end. Only that second eviction needs a record. */
+    CompletableFuture<Boolean> evictEarly(@Nullable String key) {
+        return change(key, () -> remove(key), false);
+    }
+
+    /** Clears the cache at the end of a transaction, whose later puts follow. */
+    CompletableFuture<OwnClear> clear(long beganNanos) {
+        return change(
+                null,
+                () -> record(log -> log.recordClear(entries.name(), beganNanos, options), OwnClear.NONE)
+                        .thenCompose(own -> remove(null).thenApply(done -> own)),
+                OwnClear.NONE);
+    }
+
+    /** Tells what others have done to a key since a transaction began. The key must have its mark by now. */
+    CompletableFuture<Since> since(CacheKey key, long beganNanos, OwnClear own) {
+        return ifServed(
+                () -> Objects.requireNonNull(evictions).since(entries.name(), key.text(), beganNanos, own, options),
+                Since.EVICTED);
+    }
+
+    /** Takes the first steps of a put that a transaction has committed. */
+    CompletableFuture<Prepared> prepare(CacheKey key, long beganNanos, OwnClear own) {
+        return mark(key, ABSENT)
+                .thenCompose(miss -> since(key, beganNanos, own).thenApply(since -> new Prepared(miss, since)));
+    }
+
+    /**
+     * Writes a value that a transaction has committed. Two transactions may get here in another order than that of
+     * their commits. So an annotated method must not get the value if the key may have changed since the begin, or
+     * changes during these steps. The key is evicted instead, and the method loads it.
+     *
+     * <p>Nothing would load the value of a direct put again. So it is then written for direct reads only, and gives way
+     * only to an eviction.
+     */
+    CompletableFuture<Boolean> put(CacheKey key, Encoded value, Prepared prepared, boolean isDirect) {
+        StoredJson json = value.json();
+        Supplier<CompletableFuture<Boolean>> otherwise = () -> isDirect && json != null && prepared.since() != Since.EVICTED
+                ? write(key, json.write(key.fields(), newBasis()))
+                : entries.removeAsync(key.text(), options);
+        return change(
+                key.text(),
+                () -> recordWrite(key)
+                        .thenCompose(recorded -> prepared.since() == Since.UNCHANGED && prepared.miss().isPresent()
+                                ? fill(prepared.miss().get(), value)
+                                : completedFuture(false))
+                        .thenCompose(isWritten -> isWritten ? completedFuture(true) : otherwise.get()),
+                false);
     }
 
     // Outages
 
     /** Makes a change that outdates an entry. If it may have had no effect, the entry is evicted after the outage. */
-    private CompletableFuture<Boolean> change(@Nullable String key, Supplier<CompletableFuture<Boolean>> steps) {
+    private <T> CompletableFuture<T> change(@Nullable String key, Supplier<CompletableFuture<T>> steps, T otherwise) {
         if (outage.isAway()) {
             outage.missed(key);
-            return completedFuture(false);
+            return completedFuture(otherwise);
         }
         return Futures.unless(
                 steps.get(),
@@ -309,7 +378,7 @@ final class CacheStore {
                     }
                     return isTolerated(failure);
                 },
-                false);
+                otherwise);
     }
 
     /** Makes a call that the caller can do without. */
@@ -318,7 +387,7 @@ final class CacheStore {
     }
 
     /** Returns whether a call goes on without the cache after this failure, and begins an outage if it is one. */
-    boolean isTolerated(Throwable failure) {
+    private boolean isTolerated(Throwable failure) {
         if (isOutage(failure) && !outage.isRequired()) {
             outage.failed();
             return true;

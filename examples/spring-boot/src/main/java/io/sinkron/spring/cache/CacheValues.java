@@ -5,15 +5,27 @@ import io.sinkron.Codec;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.lang.reflect.TypeVariable;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
+import java.util.Collection;
+import java.util.Date;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,21 +36,38 @@ import org.springframework.core.MethodClassKey;
 import org.springframework.core.ResolvableType;
 
 /**
- * Decides which of one cache's values are shared, and makes their {@linkplain StoredJson stored form}. A value is
- * shared only if it comes back the same. That holds only for the type that it was checked with, so an entry has that
- * type's fingerprint. A reader finds the type among those that its own program has named, and never loads one.
- * Thread-safe.
+ * Decides which of one cache's values are shared, and makes their {@linkplain StoredJson stored form}. The value of
+ * an annotated method is shared only if it comes back the same. That holds only for the type that it was checked with,
+ * so an entry has that type's fingerprint. A reader finds the type among those that its own program has named and a few
+ * of the JDK, and never loads one. Thread-safe.
  */
 @NullMarked
 final class CacheValues {
     private static final Logger LOG = LoggerFactory.getLogger(CacheValues.class);
-    private static final Bytes NULL = Bytes.utf8("null");
+    private static final StoredJson NULL = new StoredJson(Bytes.utf8("null"), OptionalInt.empty(), List.of());
+
+    /** Stands for the type of a collection or map that was put directly, and has only the JDK's classes. */
+    private static final Type PLAIN_CONTAINER = Object.class;
+
+    /** Stands for the type of any other collection or map that was put directly. Its reader must know its type. */
+    private static final Type TYPED_CONTAINER = Iterable.class;
+
+    /** The types that every reader knows, by their fingerprints. */
+    private static final Map<Integer, Type> COMMON = Stream.of(
+                    PlainData.valueClasses(),
+                    CollectionKinds.classes(),
+                    Set.of(Instant.class, LocalDate.class, LocalTime.class, LocalDateTime.class, Duration.class),
+                    Set.of(OffsetDateTime.class, ZonedDateTime.class, Date.class, byte[].class, String[].class),
+                    Set.of(PLAIN_CONTAINER, TYPED_CONTAINER))
+            .<Type>flatMap(Set::stream)
+            .collect(Collectors.toUnmodifiableMap(CacheValues::computeFingerprint, type -> type));
 
     private final String cache;
     private final @Nullable Class<?> configured;
     private final boolean areLocal;
     private final Function<Type, Codec<Object>> codecs;
     private final AtomicLong maxBytes;
+    private final DecodedValues decoded;
     private final Map<MethodClassKey, ValueType> methodTypes = new ConcurrentHashMap<>();
     private final Map<Type, Integer> fingerprints = new ConcurrentHashMap<>();
     private final Map<Integer, Type> types = new ConcurrentHashMap<>();
@@ -50,23 +79,21 @@ final class CacheValues {
     private final Set<Type> lossy = ConcurrentHashMap.newKeySet();
 
     private final AtomicBoolean hasExplained = new AtomicBoolean();
+    private final AtomicBoolean hasWarnedOfPut = new AtomicBoolean();
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-    /**
-     * @param areLocal whether no value is shared
-     * @param maxBytes the longest stored form
-     */
-    CacheValues(
-            String cache,
-            @Nullable Class<?> configured,
-            boolean areLocal,
-            long maxBytes,
-            Function<Type, Codec<Object>> codecs) {
+    CacheValues(String cache, CacheSetup setup, Function<Type, Codec<Object>> codecs) {
         this.cache = cache;
-        this.configured = configured;
-        this.areLocal = areLocal;
-        this.maxBytes = new AtomicLong(maxBytes);
+        this.configured = setup.type();
+        this.areLocal = setup.areValuesLocal();
+        this.maxBytes = new AtomicLong(setup.config().maxBytes() / 2);
+        this.decoded = new DecodedValues(setup.config().maxEntries(), setup.config().maxBytes());
         this.codecs = codecs;
+    }
+
+    /** Returns the name that the application uses for the cache. */
+    String name() {
+        return cache;
     }
 
     ValueType typeOf(Method method, Class<?> beanClass) {
@@ -87,40 +114,85 @@ final class CacheValues {
         return ValueType.any(configured != null ? configured : usual.size() == 1 ? usual.get(0) : null);
     }
 
-    /** Returns the stored form of a value, or null if the value must stay in this process. Never fails. */
-    @Nullable
-    Bytes encode(ValueType expected, @Nullable Object value) {
+    /**
+     * Prepares a value for the cache. Never fails: a value that can't be shared stays in this process.
+     *
+     * @param isDirect whether the value comes from a {@linkplain DirectCalls direct} {@code put}
+     */
+    Encoded encode(ValueType expected, @Nullable Object value, boolean isDirect) {
         if (areLocal) {
             explain("its setting is values: local");
-            return null;
+            return Encoded.local(value);
         }
         if (value == null) {
-            return NULL;
+            return new Encoded(null, NULL, true, null);
         }
         Type type = expected.written(value);
         try {
-            PlainData.check(value);
-            Bytes stored = StoredJson.write(codec(type).encode(value), fingerprint(type), CollectionKinds.of(value));
-            if (stored.size() > maxBytes.get()) {
-                explain("a value has " + stored.size() + " bytes of JSON, at most " + maxBytes + " are shared");
-                return null;
+            // The readers of older releases would follow a cycle for ever while they restore the kinds.
+            List<Integer> kinds = PlainData.check(value) ? List.of() : CollectionKinds.of(value);
+            StoredJson json = StoredJson.of(codec(type).encode(value), fingerprint(type), kinds);
+            if (json.size() > maxBytes.get()) {
+                return staysLocal(value, tooLarge(json), isDirect);
             }
-            PlainData.checkSame(value, decode(type, StoredJson.read(stored)));
-            return stored;
+            Object copy = decode(type, json);
+            PlainData.checkSame(value, copy);
+            return new Encoded(value, json, true, copy);
         } catch (Exception | StackOverflowError | LinkageError unfit) {
             if (expected.usual() != null) {
                 lossy.add(expected.usual());
             }
-            String reason = unfit.getClass() == IllegalArgumentException.class ? unfit.getMessage() : unfit.toString();
-            explain(value.getClass().getName() + ": "
-                    + String.valueOf(reason).lines().findFirst().orElse(""));
-            return null;
+            return isDirect ? encodeInexactly(type, value) : staysLocal(value, reason(value, unfit), false);
         }
     }
 
+    /** Takes whatever JSON makes of a value, if that can be read again. */
+    private Encoded encodeInexactly(Type type, Object value) {
+        try {
+            boolean hasOwnClasses = DirectCalls.checkWritable(value);
+            boolean isUntyped = type instanceof Class<?> plain && ValueFields.isOfJdk(plain) && isContainer(plain);
+            Type named = !isUntyped ? type : hasOwnClasses ? TYPED_CONTAINER : PLAIN_CONTAINER;
+            Type written = isUntyped ? Object.class : type;
+            StoredJson json = StoredJson.of(codec(written).encode(value), fingerprint(named), List.of());
+            if (json.size() > maxBytes.get()) {
+                return staysLocal(value, tooLarge(json), true);
+            }
+            var unused = decode(written, json);
+            return new Encoded(value, json, false, null);
+        } catch (Exception | StackOverflowError | LinkageError unfit) {
+            return staysLocal(value, reason(value, unfit), true);
+        }
+    }
+
+    private static boolean isContainer(Class<?> type) {
+        return Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type);
+    }
+
+    private String tooLarge(StoredJson json) {
+        return "a value has " + json.size() + " bytes of JSON, at most " + maxBytes + " are shared";
+    }
+
+    private static String reason(Object value, Throwable unfit) {
+        String reason = unfit.getClass() == IllegalArgumentException.class ? unfit.getMessage() : unfit.toString();
+        return value.getClass().getName() + ": " + String.valueOf(reason).lines().findFirst().orElse("");
+    }
+
+    private Encoded staysLocal(Object value, String reason, boolean isDirect) {
+        if (!isDirect) {
+            explain(reason);
+        } else if (!hasWarnedOfPut.getAndSet(true)) {
+            LOG.warn(
+                    "A value that was put into cache '{}' stays in this process, so other instances won't find it."
+                            + " Put values that can be written as JSON and read back. Reason: {}",
+                    cache,
+                    reason);
+        }
+        return Encoded.local(value);
+    }
+
     /** Notes that the cluster has refused a stored form for its size. */
-    void refused(Bytes stored) {
-        maxBytes.accumulateAndGet(stored.size() - 1L, Math::min);
+    void refused(StoredJson json) {
+        maxBytes.accumulateAndGet(json.size() - 1L, Math::min);
     }
 
     private void explain(String reason) {
@@ -133,17 +205,40 @@ final class CacheValues {
         }
     }
 
-    /** Returns the value of a stored form, or null if this caller must load its own. */
-    Cache.@Nullable ValueWrapper decode(ValueType expected, Bytes stored) {
+    /** Returns the value of a key's entry, or null if this caller must load its own. */
+    Cache.@Nullable ValueWrapper decode(String key, ValueType expected, Bytes stored) {
         if (areLocal) {
             return null;
         }
-        if (stored.equals(NULL)) {
-            return new SimpleValueWrapper(null);
+        Cache.ValueWrapper found = decoded.find(key, stored, expected.usual());
+        if (found != null) {
+            return found;
         }
         StoredJson entry = StoredJson.read(stored);
+        if (entry.json().equals(NULL.json())) {
+            return new SimpleValueWrapper(null);
+        }
         Type type = typeOf(entry, expected);
-        return type == null ? null : decodeOrWarn(type, entry);
+        found = type == null ? null : decoded.find(key, stored, type);
+        if (type == null || found != null) {
+            return found;
+        }
+        found = decodeOrWarn(type, entry);
+        Object value = found == null ? null : found.get();
+        // An entry of release 0.2.0 isn't kept, because its type may yet turn out to lose data.
+        if (value != null && entry.fingerprint().isPresent()) {
+            decoded.offer(key, stored, type, value);
+        }
+        return found;
+    }
+
+    /** Frees the decoded value of a key, or those of all keys for null. */
+    void forget(@Nullable String key) {
+        if (key == null) {
+            decoded.clear();
+        } else {
+            decoded.forget(key);
+        }
     }
 
     private @Nullable Type typeOf(StoredJson entry, ValueType expected) {
@@ -151,14 +246,31 @@ final class CacheValues {
         if (entry.fingerprint().isEmpty()) {
             return usual == null || lossy.contains(usual) ? null : usual;
         }
-        if (usual != null && fingerprint(usual) == entry.fingerprint().getAsInt()) {
+        int fingerprint = entry.fingerprint().getAsInt();
+        if (usual != null && fingerprint(usual) == fingerprint) {
             return usual;
         }
-        Type other = types.get(entry.fingerprint().getAsInt());
+        Type other = types.get(fingerprint);
+        if (other == null && expected.rawClass() == Object.class) {
+            other = COMMON.get(fingerprint);
+        }
         if (other == null) {
             warn("has entries of a type that this instance doesn't know, or of another version of it", null);
+            return null;
+        } else if (other.equals(PLAIN_CONTAINER) || other.equals(TYPED_CONTAINER)) {
+            boolean fits = usual != null && isContainer(ResolvableType.forType(usual).toClass());
+            return fits ? usual : other.equals(PLAIN_CONTAINER) ? other : null;
         }
-        return other != null && expected.declared().isAssignableFrom(ResolvableType.forType(other)) ? other : null;
+        return expected.declared().isAssignableFrom(ResolvableType.forType(other)) ? other : null;
+    }
+
+    /** Makes the entries of a class readable that a caller has named. */
+    void learn(Class<?> type) {
+        try {
+            var unused = fingerprint(type);
+        } catch (RuntimeException | StackOverflowError | LinkageError unfit) {
+            // No instance can write an entry of a class that has no fingerprint.
+        }
     }
 
     /** Reads a stored form as a class that a caller names, whatever it was written as. */
@@ -202,12 +314,16 @@ final class CacheValues {
     /** Covers the fields, so that a release with another field doesn't read an entry that lacks it. */
     private int fingerprint(Type type) {
         return fingerprints.computeIfAbsent(type, first -> {
-            int fingerprint = describe(ResolvableType.forType(type), new StringBuilder(), new HashSet<>())
-                    .toString()
-                    .hashCode();
+            int fingerprint = computeFingerprint(type);
             types.put(fingerprint, type);
             return fingerprint;
         });
+    }
+
+    private static int computeFingerprint(Type type) {
+        return describe(ResolvableType.forType(type), new StringBuilder(), new HashSet<>())
+                .toString()
+                .hashCode();
     }
 
     private static StringBuilder describe(ResolvableType type, StringBuilder text, Set<Object> seen) {

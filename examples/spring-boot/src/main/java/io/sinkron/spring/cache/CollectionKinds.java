@@ -106,6 +106,10 @@ final class CollectionKinds {
                 || EnumSet.class.isAssignableFrom(type);
     }
 
+    static Set<Class<?>> classes() {
+        return Set.copyOf(KINDS.keySet());
+    }
+
     static boolean isImmutable(Class<?> type) {
         Class<?> outer = type.getEnclosingClass();
         return KINDS.containsKey(type) && outer != null && outer != Arrays.class;

@@ -7,10 +7,14 @@ import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CacheEvent;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
+import io.sinkron.cache.VersionMismatchException;
+import io.sinkron.spring.support.Futures;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A change writes a record <i>before</i> it changes the entry, and a transaction reads the record <i>after</i> it
  * has written its mark. So the transaction sees the record, or the change removes the mark. All caches share a fixed
- * number of records, so a transaction sometimes drops a value that it could have stored. Thread-safe.
+ * number of records, so a transaction sometimes suspects a change of a key that nobody has changed. A record's value
+ * says which key was evicted, so that a direct {@code put} needn't be dropped for a mere suspicion. Thread-safe.
  */
 @NullMarked
 final class EvictionLog {
@@ -32,9 +37,29 @@ final class EvictionLog {
     /** How far two nodes' estimates of the cluster's time may be apart. */
     private static final long MARGIN_MILLIS = 1_000;
 
+    /** The value of the record of a write. */
+    private static final String WRITTEN = "put";
+
     private final Sinkron node;
     private final CoherentCache<String, String> records;
     private final AtomicReferenceArray<@Nullable Seen> seen = new AtomicReferenceArray<>(1 << RECORD_BITS);
+
+    /** What has happened to a key since a transaction began, from the least to the most. */
+    enum Since {
+        UNCHANGED,
+        /** The key was written, or another key with the same record has changed. */
+        MAYBE_CHANGED,
+        EVICTED
+    }
+
+    /**
+     * The record of the clear that a transaction makes itself, before it writes its values.
+     *
+     * @param before what this record has replaced
+     */
+    record OwnClear(long version, Since before) {
+        static final OwnClear NONE = new OwnClear(0, Since.UNCHANGED);
+    }
 
     /** When this process first knew a version of a record. That needs no margin. */
     private record Seen(long version, long atNanos) {}
@@ -50,30 +75,69 @@ final class EvictionLog {
         });
     }
 
-    /** Records a change of a key, or of all keys if it is null. */
-    CompletableFuture<?> record(String cache, @Nullable String key, CallOptions options) {
-        int place = place(cache, key);
-        return records.putAsync(String.valueOf(place), "", PutOptions.DEFAULT, options)
-                .thenApply(version -> see(place, version));
+    /** Records the eviction of a key, or of all keys if it is null. */
+    CompletableFuture<Long> recordEviction(String cache, @Nullable String key, CallOptions options) {
+        return record(hash(cache, key), String.valueOf(hash(cache, key)), PutOptions.DEFAULT, options);
     }
 
-    CompletableFuture<Boolean> mayHaveChanged(String cache, String key, long sinceNanos, CallOptions options) {
-        return isNewer(place(cache, key), sinceNanos, options)
-                .thenCombine(isNewer(place(cache, null), sinceNanos, options), Boolean::logicalOr);
+    CompletableFuture<Long> recordWrite(String cache, String key, CallOptions options) {
+        return record(hash(cache, key), WRITTEN, PutOptions.DEFAULT, options);
     }
 
-    private CompletableFuture<Boolean> isNewer(int place, long sinceNanos, CallOptions options) {
-        return records.getAsync(String.valueOf(place), options).thenApply(found -> {
-            // The status is older than the age, so this begin is never later than the true one.
-            long clusterMillis = node.cluster().status().clusterTimeMillis();
-            long ageMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - sinceNanos);
-            if (found.isEmpty()) {
-                return ageMillis > LIFE.toMillis() / 2;
-            }
-            CacheEntry<String> entry = found.get();
-            return see(place, entry.version()).atNanos() - sinceNanos > 0
-                    && entry.expiresAtMillis() - LIFE.toMillis() + MARGIN_MILLIS > clusterMillis - ageMillis;
+    private CompletableFuture<Long> record(int hash, String value, PutOptions how, CallOptions options) {
+        return records.putAsync(String.valueOf(place(hash)), value, how, options).thenApply(version -> {
+            see(place(hash), version);
+            return version;
         });
+    }
+
+    /**
+     * Records a transaction's clear. The record hides the one before it, so that one is judged first. If another
+     * change comes between the two steps, the keys count as maybe changed.
+     */
+    CompletableFuture<OwnClear> recordClear(String cache, long sinceNanos, CallOptions options) {
+        int hash = hash(cache, null);
+        return records.getAsync(String.valueOf(place(hash)), options).thenCompose(found -> {
+            Since before = isNewer(hash, found, sinceNanos) ? Since.MAYBE_CHANGED : Since.UNCHANGED;
+            PutOptions ifUnchanged = PutOptions.DEFAULT.ifVersion(found.map(CacheEntry::version).orElse(0L));
+            return record(hash, String.valueOf(hash), ifUnchanged, options)
+                    .thenApply(version -> new OwnClear(version, before))
+                    .exceptionallyCompose(failure -> Futures.cause(failure) instanceof VersionMismatchException
+                            ? recordEviction(cache, null, options)
+                                    .thenApply(version -> new OwnClear(version, Since.MAYBE_CHANGED))
+                            : CompletableFuture.failedFuture(failure));
+        });
+    }
+
+    CompletableFuture<Since> since(String cache, String key, long sinceNanos, OwnClear own, CallOptions options) {
+        int all = hash(cache, null);
+        Function<Integer, CompletableFuture<Since>> judge = hash -> records.getAsync(String.valueOf(place(hash)), options)
+                .thenApply(found -> place(hash) == place(all) && found.filter(it -> it.version() == own.version()).isPresent()
+                        ? own.before()
+                        : since(hash, found, sinceNanos));
+        return judge.apply(hash(cache, key))
+                .thenCombine(judge.apply(all), (one, other) -> one.compareTo(other) > 0 ? one : other);
+    }
+
+    /** The records of release 0.3.0 are empty, and may stand for an eviction of any key. */
+    private Since since(int hash, Optional<CacheEntry<String>> found, long sinceNanos) {
+        if (!isNewer(hash, found, sinceNanos)) {
+            return Since.UNCHANGED;
+        }
+        String value = found.map(CacheEntry::value).orElse(WRITTEN);
+        return value.isEmpty() || value.equals(String.valueOf(hash)) ? Since.EVICTED : Since.MAYBE_CHANGED;
+    }
+
+    private boolean isNewer(int hash, Optional<CacheEntry<String>> found, long sinceNanos) {
+        // The status is older than the age, so this begin is never later than the true one.
+        long clusterMillis = node.cluster().status().clusterTimeMillis();
+        long ageMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - sinceNanos);
+        if (found.isEmpty()) {
+            return ageMillis > LIFE.toMillis() / 2;
+        }
+        CacheEntry<String> entry = found.get();
+        return see(place(hash), entry.version()).atNanos() - sinceNanos > 0
+                && entry.expiresAtMillis() - LIFE.toMillis() + MARGIN_MILLIS > clusterMillis - ageMillis;
     }
 
     private Seen see(int place, long version) {
@@ -83,7 +147,11 @@ final class EvictionLog {
     }
 
     /** The same in every process, since the hash code of a string is specified. */
-    private static int place(String cache, @Nullable String key) {
-        return ((cache + "\n" + key).hashCode() * 0x9E3779B9) >>> (Integer.SIZE - RECORD_BITS);
+    private static int hash(String cache, @Nullable String key) {
+        return (cache + "\n" + key).hashCode();
+    }
+
+    private static int place(int hash) {
+        return (hash * 0x9E3779B9) >>> (Integer.SIZE - RECORD_BITS);
     }
 }

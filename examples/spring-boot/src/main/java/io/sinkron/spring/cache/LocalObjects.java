@@ -12,7 +12,8 @@ import org.springframework.util.ConcurrentLruCache;
 /**
  * The values of one cache that stay in this process. Each object is valid while its key's entry in the cluster has the
  * same <i>basis</i>, which is the entry's version. A <i>token</i> is an entry that names its basis instead, so that the
- * basis survives when a load's mark becomes the token, and when a read renews the token. Thread-safe.
+ * basis survives when a load's mark becomes the token, and when a read renews the token. An entry for
+ * direct reads names its basis too. Thread-safe.
  */
 @NullMarked
 final class LocalObjects {
@@ -21,7 +22,7 @@ final class LocalObjects {
 
     private static final int TOKEN_BYTES = 1 + Long.BYTES;
 
-    private final ConcurrentLruCache<String, AtomicReference<@Nullable Kept>> objects;
+    private final ConcurrentLruCache<CacheKey, AtomicReference<@Nullable Kept>> objects;
 
     private record Kept(long basis, @Nullable Object value) implements Cache.ValueWrapper {
         @Override
@@ -46,7 +47,8 @@ final class LocalObjects {
     static long basis(CacheEntry<Bytes> entry) {
         Bytes stored = entry.value();
         if (!isToken(stored)) {
-            return entry.version();
+            long named = StoredJson.basis(stored);
+            return named != StoredJson.FOR_ALL ? named : entry.version();
         }
         long basis = 0;
         for (int i = 1; i < TOKEN_BYTES; i++) {
@@ -56,7 +58,7 @@ final class LocalObjects {
     }
 
     /** Returns the key's object if it is valid for this entry. */
-    Cache.@Nullable ValueWrapper find(String key, CacheEntry<Bytes> entry) {
+    Cache.@Nullable ValueWrapper find(CacheKey key, CacheEntry<Bytes> entry) {
         // The map makes a place for each key that it is asked for, and shared values need none.
         Kept kept = isToken(entry.value()) || objects.contains(key)
                 ? objects.get(key).get()
@@ -64,11 +66,11 @@ final class LocalObjects {
         return kept != null && kept.basis() == basis(entry) ? kept : null;
     }
 
-    void keep(String key, long basis, @Nullable Object value) {
+    void keep(CacheKey key, long basis, @Nullable Object value) {
         objects.get(key).set(new Kept(basis, value));
     }
 
-    void forget(String key) {
+    void forget(CacheKey key) {
         objects.remove(key);
     }
 

@@ -1,13 +1,14 @@
 package io.sinkron.spring.cache;
 
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Currency;
 import java.util.Date;
 import java.util.IdentityHashMap;
@@ -24,13 +25,14 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a copy of a value can stand for the value. Plain data is a tree of the JDK's values and collections,
- * arrays, and objects whose fields have their whole state. Proxies and lazy collections are recognized by their class,
- * so none of their methods runs.
+ * Decides whether a copy of a value can stand for the value. Plain data consists of the JDK's values and collections,
+ * arrays, and objects whose fields have their whole state. It may refer to one object twice, which the copy then has
+ * twice. Proxies and lazy collections are recognized by their class, so none of their methods runs.
  */
 @NullMarked
 final class PlainData {
@@ -58,23 +60,44 @@ final class PlainData {
             OptionalLong.class,
             OptionalDouble.class);
 
-    private final Set<Object> mutables = Collections.newSetFromMap(new IdentityHashMap<>());
-    private int objects;
+    private static final int UNFINISHED = -1;
+
+    /** How many objects each visited object has, counted as its JSON repeats them. */
+    private final IdentityHashMap<Object, Integer> sizes = new IdentityHashMap<>();
+
+    /** The copy that each object was last compared with, so that the comparison of a cycle ends. */
+    private final IdentityHashMap<Object, Object> compared = new IdentityHashMap<>();
+
+    private boolean hasCycle;
 
     private PlainData() {}
 
-    /** @throws IllegalArgumentException with the reason, if the value is no plain data */
-    static void check(Object value) {
-        new PlainData().visit(value, 0);
+    /**
+     * Checks a value, and returns whether it has a cycle of references.
+     *
+     * @throws IllegalArgumentException with the reason, if the value is no plain data
+     */
+    static boolean check(Object value) {
+        PlainData walk = new PlainData();
+        walk.visit(value, 0);
+        return walk.hasCycle;
     }
 
-    private void visit(@Nullable Object value, int depth) {
+    /** Returns the number of objects in the value. */
+    private int visit(@Nullable Object value, int depth) {
         if (value == null || isValue(value)) {
-            return;
+            return 0;
+        }
+        Class<?> type = value.getClass();
+        Integer known = sizes.putIfAbsent(value, UNFINISHED);
+        if (known != null && known == UNFINISHED) {
+            require(declaresCycles(type), value, "refers to itself");
+            hasCycle = true;
+            return 0;
+        } else if (known != null) {
+            return known;
         }
         require(depth < MAX_DEPTH, value, "is nested more than " + MAX_DEPTH + " levels deep");
-        require(++objects <= MAX_OBJECTS, value, "is one of more than " + MAX_OBJECTS + " objects");
-        Class<?> type = value.getClass();
         if (value instanceof Collection || value instanceof Map) {
             require(CollectionKinds.isKnown(type), value, "is a view, a lazy collection or a collection of its own");
             require(!(value instanceof SortedSet<?> set) || set.comparator() == null, value, "has a comparator");
@@ -82,27 +105,28 @@ final class PlainData {
         } else if (!type.isArray() && !(value instanceof Optional) && !isDate(value)) {
             checkObject(value);
         }
-        boolean isImmutable = value instanceof Record || value instanceof Optional || CollectionKinds.isImmutable(type);
-        require(isImmutable || mutables.add(value), value, "is referred to twice, and would come back as two objects");
+        int size = 1;
         for (Object part : parts(value)) {
-            visit(part, depth + 1);
+            size += visit(part, depth + 1);
+            require(size <= MAX_OBJECTS, value, "has more than " + MAX_OBJECTS + " objects");
         }
+        sizes.put(value, size);
+        return size;
+    }
+
+    /** Jackson writes a cycle only if the class tells it how. Otherwise it would write until its stack is full. */
+    private static boolean declaresCycles(Class<?> type) {
+        return ValueFields.hasAnnotation(type, "JsonIdentityInfo")
+                || Stream.<AnnotatedElement>concat(ValueFields.of(type).stream(), Stream.of(type.getMethods()))
+                        .anyMatch(member -> ValueFields.hasAnnotation(member, "JsonManagedReference"));
     }
 
     private static void checkObject(Object value) {
         Class<?> type = value.getClass();
-        Class<?> base = type;
-        while (!ValueFields.isOfJdk(base)) {
-            base = Objects.requireNonNull(base.getSuperclass());
-        }
-        require(
-                !ValueFields.isOfJdk(type) && (base == Object.class || base == Record.class || base == Number.class),
-                value,
-                "has state that can't be compared");
+        require(ValueFields.haveWholeState(type), value, "has state that can't be compared");
         require(!(value instanceof Iterable || value instanceof Iterator), value, "may load or consume its elements");
         require(
-                !type.isSynthetic()
-                        && !type.getName().contains("$$")
+                !ValueFields.isProxy(type)
                         && ValueFields.of(type).stream()
                                 .noneMatch(field -> field.getName().contains("$")),
                 value,
@@ -116,15 +140,28 @@ final class PlainData {
      * @throws IllegalArgumentException with the place of the first difference, but without the data
      */
     static void checkSame(Object value, @Nullable Object copy) {
-        compare(value, copy, "the value");
+        new PlainData().compare(value, copy, "the value");
     }
 
-    private static void compare(@Nullable Object value, @Nullable Object copy, Object place) {
+    static boolean isSame(Object value, @Nullable Object copy) {
+        try {
+            checkSame(value, copy);
+            return true;
+        } catch (IllegalArgumentException different) {
+            return false;
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // the very same pair of objects
+    private void compare(@Nullable Object value, @Nullable Object copy, Object place) {
         if (value == null || copy == null || value.getClass() != copy.getClass()) {
             if (value != null || copy != null) {
                 throw new IllegalArgumentException(
                         name(place) + " is " + kind(value) + " and comes back from JSON as " + kind(copy));
             }
+            return;
+        }
+        if (!isValue(value) && compared.put(value, copy) == copy) {
             return;
         }
         List<@Nullable Object> parts = parts(value);
@@ -140,8 +177,26 @@ final class PlainData {
         }
     }
 
+    /** Returns whether no program can change a value or any of its parts, so that all callers may get one object. */
+    static boolean isImmutable(@Nullable Object value) {
+        return isImmutable(value, 0);
+    }
+
+    private static boolean isImmutable(@Nullable Object value, int depth) {
+        if (value == null || isValue(value)) {
+            return true;
+        }
+        Class<?> type = value.getClass();
+        boolean isFixed = value instanceof Optional
+                || CollectionKinds.isImmutable(type)
+                || (!type.isArray()
+                        && ValueFields.haveWholeState(type)
+                        && ValueFields.of(type).stream().allMatch(field -> Modifier.isFinal(field.getModifiers())));
+        return isFixed && depth < MAX_DEPTH && parts(value).stream().allMatch(part -> isImmutable(part, depth + 1));
+    }
+
     /** Returns the objects that a value refers to; for a map, each key and its value. */
-    private static List<@Nullable Object> parts(Object value) {
+    static List<@Nullable Object> parts(Object value) {
         if (isValue(value)) {
             return List.of();
         }
@@ -161,6 +216,10 @@ final class PlainData {
             ValueFields.of(value.getClass()).forEach(field -> parts.add(ValueFields.read(field, value)));
         }
         return parts;
+    }
+
+    static Set<Class<?>> valueClasses() {
+        return VALUES;
     }
 
     private static boolean isValue(Object value) {

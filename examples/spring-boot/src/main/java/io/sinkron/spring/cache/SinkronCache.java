@@ -3,13 +3,12 @@ package io.sinkron.spring.cache;
 import io.sinkron.Bytes;
 import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CoherentCache;
-import io.sinkron.lock.LockService;
 import io.sinkron.spring.support.Futures;
-import io.sinkron.spring.support.Transactions;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -23,10 +22,12 @@ import org.springframework.cache.interceptor.CacheEvictOperation;
 import org.springframework.cache.interceptor.CacheOperationInvocationContext;
 import org.springframework.cache.interceptor.CacheableOperation;
 import org.springframework.cache.support.SimpleValueWrapper;
+import org.springframework.util.ClassUtils;
 
 /**
  * A {@link CacheStore} behind Spring's interface. Each operation of each call of an annotated method gets a view of its
  * own. The view knows the method's type, and carries the miss of a {@code @Cacheable} method to its {@code put}.
+ * {@linkplain DirectCalls Direct calls} reach the cache itself.
  */
 @NullMarked
 final class SinkronCache implements Cache {
@@ -37,26 +38,29 @@ final class SinkronCache implements Cache {
     private final CacheCounters counters;
     private final @Nullable ValueType declared;
     private final boolean isLoad;
+    private final BooleanSupplier isDirect;
     private final @Nullable Async async;
     private volatile CacheStore.@Nullable Miss miss;
 
     private record Async(AsyncCacheCall call, CacheErrorHandler errors) {}
 
-    SinkronCache(CacheStore store, LockService locks) {
+    SinkronCache(CacheStore store, SyncLoads syncLoads) {
         this.store = store;
-        this.syncLoads = new SyncLoads(store, locks);
+        this.syncLoads = syncLoads;
         this.counters = new CacheCounters();
         this.declared = null;
         this.isLoad = false;
+        this.isDirect = DirectCalls::isDirect;
         this.async = null;
     }
 
-    private SinkronCache(SinkronCache of, @Nullable ValueType declared, boolean isLoad, @Nullable Async async) {
+    private SinkronCache(SinkronCache of, @Nullable ValueType declared, boolean isLoad, boolean isDirect, @Nullable Async async) {
         this.store = of.store;
         this.syncLoads = of.syncLoads;
         this.counters = of.counters;
         this.declared = declared;
         this.isLoad = isLoad;
+        this.isDirect = () -> isDirect;
         this.async = async;
     }
 
@@ -70,7 +74,13 @@ final class SinkronCache implements Cache {
                 this,
                 type,
                 call.getOperation() instanceof CacheableOperation,
+                false,
                 later == null ? null : new Async(later, aspect.getErrorHandler()));
+    }
+
+    /** Returns a view for one call of this cache whose later steps may run on another thread. */
+    private SinkronCache view(boolean isLoad) {
+        return new SinkronCache(this, declared, isLoad, isDirect.getAsBoolean(), null);
     }
 
     private ValueType type() {
@@ -83,7 +93,7 @@ final class SinkronCache implements Cache {
 
     @Override
     public String getName() {
-        return store.entries().name();
+        return store.name();
     }
 
     @Override
@@ -95,50 +105,62 @@ final class SinkronCache implements Cache {
 
     @Override
     public @Nullable ValueWrapper get(Object key) {
-        String text = CacheKey.of(key);
+        CacheKey id = CacheKey.of(key);
         PendingWrites pending = PendingWrites.of(store);
-        if (pending != null && pending.hides(text)) {
-            return counted(null);
+        if (async != null && isLoad && AsyncCacheCall.isOnEventLoop() && pending == null) {
+            return counted(getWithoutWaiting(key, id, async));
         }
-        if (async != null && isLoad && AsyncCacheCall.isOnEventLoop()) {
-            return counted(getWithoutWaiting(key, text, async));
+        return counted(read(id, pending, isLoad));
+    }
+
+    /**
+     * Returns a key's value as this thread's transaction sees it, or null.
+     *
+     * @param beginsLoad whether the caller loads the value after a miss
+     */
+    private @Nullable ValueWrapper read(CacheKey key, @Nullable PendingWrites pending, boolean beginsLoad) {
+        if (pending != null && pending.hides(key)) {
+            return pending.ownPut(key, type());
         }
-        Optional<CacheEntry<Bytes>> entry = store.read(text);
-        ValueWrapper found = store.value(text, entry, type());
-        if (found == null && isLoad && pending != null) {
-            found = pending.loaded(text, entry, type());
+        Optional<CacheEntry<Bytes>> entry = store.read(key.text());
+        ValueWrapper found = value(key, entry, pending);
+        if (found == null && beginsLoad) {
+            miss = Futures.join(store.mark(key, entry)).orElse(null);
         }
-        if (found == null && isLoad) {
-            miss = Futures.join(store.mark(text, entry)).orElse(null);
-        }
-        return counted(found);
+        return found;
+    }
+
+    private @Nullable ValueWrapper value(CacheKey key, Optional<CacheEntry<Bytes>> entry, @Nullable PendingWrites pending) {
+        ValueWrapper found = store.value(key, entry, type(), isDirect);
+        return found == null && pending != null ? pending.ownLoad(key, entry, type()) : found;
     }
 
     /** Spring reads for a suspending function as for a blocking one. An entry that must be fetched counts as a miss. */
-    private @Nullable ValueWrapper getWithoutWaiting(Object key, String text, Async later) {
-        ValueWrapper found = store.value(text, store.readLocal(text), type());
+    private @Nullable ValueWrapper getWithoutWaiting(Object key, CacheKey id, Async later) {
+        ValueWrapper found = value(id, store.readLocal(id.text()), null);
         if (found == null) {
-            add(later, find(text), (errors, failure) -> errors.handleCacheGetError(failure, this, key));
+            add(later, find(id), (errors, failure) -> errors.handleCacheGetError(failure, this, key));
         }
         return found;
     }
 
     @Override
     public CompletableFuture<@Nullable ValueWrapper> retrieve(Object key) {
-        String text = CacheKey.of(key);
+        CacheKey id = CacheKey.of(key);
         PendingWrites pending = PendingWrites.of(store);
-        if (pending != null && pending.hides(text)) {
-            return CompletableFuture.completedFuture(counted(null));
+        if (pending != null && pending.hides(id)) {
+            return CompletableFuture.completedFuture(counted(pending.ownPut(id, type())));
         }
+        SinkronCache reader = declared != null ? this : view(false);
         CompletableFuture<@Nullable ValueWrapper> found =
-                async == null ? find(text) : async.call().steps().thenCompose(evicted -> find(text));
+                async == null ? reader.find(id) : async.call().steps().thenCompose(evicted -> reader.find(id));
         return found.thenApply(this::counted);
     }
 
     /** Reads a key, and on the miss of a {@code @Cacheable} method begins its load. */
-    private CompletableFuture<@Nullable ValueWrapper> find(String key) {
-        return store.readAsync(key).thenCompose(entry -> {
-            ValueWrapper found = store.value(key, entry, type());
+    private CompletableFuture<@Nullable ValueWrapper> find(CacheKey key) {
+        return store.readAsync(key.text()).thenCompose(entry -> {
+            ValueWrapper found = value(key, entry, null);
             if (found != null || !isLoad) {
                 return CompletableFuture.completedFuture(found);
             }
@@ -156,77 +178,90 @@ final class SinkronCache implements Cache {
 
     @Override
     public <T> @Nullable T get(Object key, @Nullable Class<T> required) {
-        String text = CacheKey.of(key);
+        CacheKey id = CacheKey.of(key);
+        if (required != null) {
+            store.values().learn(required);
+        }
         PendingWrites pending = PendingWrites.of(store);
-        Optional<CacheEntry<Bytes>> entry =
-                pending != null && pending.hides(text) ? Optional.empty() : store.read(text);
-        ValueWrapper found = store.value(text, entry, type());
+        Optional<CacheEntry<Bytes>> entry = Optional.empty();
+        ValueWrapper found;
+        if (pending != null && pending.hides(id)) {
+            found = pending.ownPut(id, type());
+        } else {
+            entry = store.read(id.text());
+            found = value(id, entry, pending);
+        }
         Object value = found == null ? null : found.get();
-        boolean fits = found != null && (value == null || required == null || required.isInstance(value));
-        if (!fits && required != null) {
-            if (entry.isPresent() && CacheStore.isShared(entry.get().value())) {
-                found = new SimpleValueWrapper(
-                        store.values().decodeAs(required, entry.get().value()));
-            } else if (found != null) {
-                throw new IllegalStateException("The value in cache '" + getName() + "' is not a " + required);
-            }
+        if (required == null || (found != null && (value == null || ClassUtils.isAssignableValue(required, value)))) {
+            return cast(counted(found));
+        }
+        if (entry.isPresent() && CacheStore.isReadable(id, entry.get().value(), () -> true)) {
+            found = new SimpleValueWrapper(store.values().decodeAs(required, entry.get().value()));
+        } else if (found != null) {
+            throw new IllegalStateException("The value in cache '" + getName() + "' is not a " + required);
         }
         return cast(counted(found));
     }
 
     // Synchronized loads
 
-    /** A transaction can't hand its value to others before the commit, so it doesn't make them wait. */
     @Override
     public <T> @Nullable T get(Object key, Callable<T> loader) {
-        String text = CacheKey.of(key);
-        Supplier<ValueWrapper> plainly = () -> {
-            SinkronCache view = new SinkronCache(this, declared, true, null);
-            ValueWrapper found = view.get(key);
-            if (found == null) {
-                try {
-                    found = new SimpleValueWrapper(loader.call());
-                } catch (Exception failed) {
-                    throw new ValueRetrievalException(key, loader, failed);
-                }
-                view.put(key, found.get());
-            }
-            return found;
-        };
-        if (Transactions.current() != null) {
-            return cast(plainly.get());
+        CacheKey id = CacheKey.of(key);
+        PendingWrites pending = PendingWrites.of(store);
+        ValueWrapper found = read(id, pending, false);
+        if (found != null) {
+            return cast(counted(found));
         }
-        ValueWrapper found = store.value(text, store.read(text), type());
-        if (found != null || store.isBypassed()) {
-            return cast(found != null ? counted(found) : plainly.get());
-        }
-        Callable<T> countedLoader = () -> {
+        if (syncLoads.isRunning(id) || (pending != null && pending.hides(id))) {
+            // This value isn't stored, so there is nothing to wait for.
             counters.misses().increment();
-            T value = loader.call();
-            counters.puts().increment();
-            return value;
+            return call(key, loader, loader);
+        }
+        SinkronCache view = view(true);
+        Supplier<@Nullable ValueWrapper> read = () -> {
+            ValueWrapper loaded = read(id, pending, false);
+            return loaded == null ? null : counted(loaded);
         };
-        return cast(syncLoads.load(text, type(), countedLoader, plainly));
+        return cast(syncLoads.load(id, pending, read, () -> {
+            ValueWrapper loaded = counted(view.read(id, pending, true));
+            if (loaded != null) {
+                return loaded;
+            }
+            // An interrupt may close the connection of a transaction, which has its own timeout.
+            Callable<T> limited = pending == null ? syncLoads.timed(id, loader) : loader;
+            T value = syncLoads.run(id, () -> call(key, loader, limited));
+            view.put(key, value);
+            return new SimpleValueWrapper(value);
+        }));
+    }
+
+    private static <T> T call(Object key, Callable<T> loader, Callable<T> how) {
+        try {
+            return how.call();
+        } catch (Exception failed) {
+            throw new ValueRetrievalException(key, loader, failed);
+        }
     }
 
     @Override
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
-        String text = CacheKey.of(key);
-        SinkronCache view = new SinkronCache(this, declared, true, null);
-        Supplier<CompletableFuture<T>> plainly = () -> view.find(text)
+        CacheKey id = CacheKey.of(key);
+        PendingWrites pending = PendingWrites.of(store);
+        if (syncLoads.isRunning(id) || (pending != null && (pending.hides(id) || pending.hasLoaded(id)))) {
+            ValueWrapper own = counted(pending == null ? null : read(id, pending, false));
+            return own != null ? CompletableFuture.<T>completedFuture(cast(own)) : loader.get();
+        }
+        SinkronCache view = view(true);
+        Supplier<CompletableFuture<T>> readOrLoad = () -> view.find(id)
                 .thenCompose(found -> counted(found) != null
                         ? CompletableFuture.<T>completedFuture(cast(found))
-                        : loader.get().thenCompose(value -> view.fill(value).thenApply(done -> value)));
-        PendingWrites pending = PendingWrites.of(store);
-        if (pending != null && pending.hides(text)) {
-            counters.misses().increment();
-            return loader.get();
-        }
-        return store.readAsync(text).thenCompose(entry -> {
-            ValueWrapper found = store.value(text, entry, type());
+                        : syncLoads.run(id, loader).thenCompose(value -> view.fill(value).thenApply(done -> value)));
+        return store.readAsync(id.text()).thenCompose(entry -> {
+            ValueWrapper found = view.value(id, entry, null);
             return found != null
                     ? CompletableFuture.<T>completedFuture(cast(counted(found)))
-                    : syncLoads.inTurn(text, plainly);
+                    : syncLoads.loadAsync(id, readOrLoad);
         });
     }
 
@@ -242,12 +277,14 @@ final class SinkronCache implements Cache {
             return;
         }
         counters.puts().increment();
-        String text = CacheKey.of(key);
+        CacheKey id = CacheKey.of(key);
         PendingWrites pending = PendingWrites.of(store);
-        if (pending != null) {
-            pending.put(text, type(), value);
+        if (pending == null) {
+            await(store.put(id, store.values().encode(type(), value, isDirect.getAsBoolean())), onFailure);
+        } else {
+            pending.put(id, type(), value, isDirect.getAsBoolean());
+            await(store.evictEarly(id.text()), onFailure);
         }
-        await(pending != null ? store.evictEarly(text) : store.put(text, store.encode(type(), value)), onFailure);
     }
 
     private CompletableFuture<Boolean> fill(@Nullable Object value) {
@@ -258,7 +295,7 @@ final class SinkronCache implements Cache {
         counters.puts().increment();
         PendingWrites pending = PendingWrites.of(store);
         if (pending == null) {
-            return store.fill(missed, store.encode(type(), value));
+            return store.fill(missed, store.values().encode(type(), value, false));
         }
         pending.load(missed, type(), value);
         return CompletableFuture.completedFuture(false);
@@ -267,18 +304,41 @@ final class SinkronCache implements Cache {
     /** Acts at once within a transaction, too, as Spring's own transaction-aware caches do. */
     @Override
     public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
-        String text = CacheKey.of(key);
+        CacheKey id = CacheKey.of(key);
+        PendingWrites pending = PendingWrites.of(store);
+        ValueWrapper own = pending == null ? null : pending.ownPut(id, type());
+        if (own != null) {
+            return own;
+        }
+        if (value != null) {
+            store.values().learn(value.getClass());
+        }
         while (true) {
-            Optional<CacheEntry<Bytes>> entry = store.read(text);
-            ValueWrapper found = store.value(text, entry, type());
+            Optional<CacheEntry<Bytes>> entry = store.read(id.text());
+            ValueWrapper found = present(id, entry);
             if (found != null) {
                 return found;
             }
-            if (Futures.join(store.putIfUnchanged(text, entry, store.encode(type(), value)))) {
+            if (Futures.join(store.putIfUnchanged(id, entry, store.values().encode(type(), value, isDirect.getAsBoolean())))) {
                 counters.puts().increment();
+                if (pending != null && pending.hides(id)) {
+                    // The transaction's earlier eviction is repeated at its end, and would remove the value.
+                    pending.put(id, type(), value, isDirect.getAsBoolean());
+                }
                 return null;
             }
         }
+    }
+
+    /** A value that another instance has put directly is present, even if this one doesn't know its type. */
+    private @Nullable ValueWrapper present(CacheKey key, Optional<CacheEntry<Bytes>> entry) {
+        ValueWrapper found = value(key, entry, null);
+        return found != null
+                ? found
+                : entry.map(CacheEntry::value)
+                        .filter(stored -> CacheStore.isForDirectReads(stored) && CacheStore.isReadable(key, stored, isDirect))
+                        .map(stored -> new SimpleValueWrapper(store.values().decodeAs(Object.class, stored)))
+                        .orElse(null);
     }
 
     @Override
@@ -288,7 +348,7 @@ final class SinkronCache implements Cache {
 
     @Override
     public boolean evictIfPresent(Object key) {
-        return await(remove(CacheKey.of(key)), (errors, failure) -> errors.handleCacheEvictError(failure, this, key));
+        return await(remove(CacheKey.of(key).text()), (errors, failure) -> errors.handleCacheEvictError(failure, this, key));
     }
 
     @Override

@@ -1,9 +1,7 @@
 package io.sinkron.spring.cache;
 
-import io.sinkron.Bytes;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
-import io.sinkron.cache.CacheConfig;
 import io.sinkron.spring.support.Transactions;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
@@ -54,11 +52,8 @@ public final class SinkronCacheManager implements CacheManager {
         SinkronCache cache = caches.get(name);
         if (cache == null) {
             CacheSetup setup = setups.apply(name);
-            CacheConfig<String, Bytes> config = setup.config();
-            CacheValues values =
-                    new CacheValues(name, setup.type(), setup.areValuesLocal(), config.maxBytes() / 2, codecs);
-            cache = new SinkronCache(
-                    new CacheStore(node, node.cache(config), values, evictions, isRequired), node.locks());
+            CacheStore store = new CacheStore(node, setup, new CacheValues(name, setup, codecs), evictions, isRequired);
+            cache = new SinkronCache(store, new SyncLoads(store, node, setup.loadTimeout()));
             caches.put(name, cache);
             for (Consumer<SinkronCache> observer : observers) {
                 observer.accept(cache);

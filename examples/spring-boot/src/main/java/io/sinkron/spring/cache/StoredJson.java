@@ -2,58 +2,108 @@ package io.sinkron.spring.cache;
 
 import io.sinkron.Bytes;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalInt;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A shared value in a cache: its JSON, then a trailer of white space, which release 0.2.0 reads as a part of the JSON.
- * Each character of the trailer has two bits. Sixteen are the fingerprint of the type that the value was checked with,
- * and two more follow for each of its {@linkplain CollectionKinds collections' kinds}.
+ * A shared value in a cache: a header, the value's JSON, and a trailer. Header and trailer are white space with two
+ * bits in each character, so every older release reads them as a part of the JSON.
  *
- * @param fingerprint empty for an entry of release 0.2.0, which has no trailer
+ * <p>The trailer begins with the fingerprint of the type that the value was written as. The {@linkplain CollectionKinds
+ * kinds of its collections} follow. Entries of release 0.2.0 have no trailer.
+ *
+ * <p>The header has two numbers, and is left out if both are 0. The first is the digest of {@linkplain CacheKey the
+ * key's fields}. The second is set in an entry that is <i>for direct reads</i> only, because it may differ from what an
+ * annotated method would return. It is the {@linkplain LocalObjects basis} of the local objects that belong to the
+ * entry. Such an entry stores its fingerprint inverted, so that the annotations of release 0.3.0 miss it, too.
+ *
+ * @param fingerprint empty for null, and for an entry of release 0.2.0
  */
 @NullMarked
 record StoredJson(Bytes json, OptionalInt fingerprint, List<Integer> kinds) {
+    /** The basis in the header of an entry that every caller may read. */
+    static final long FOR_ALL = 0;
+
     private static final String DIGITS = " \t\n\r";
+    private static final int LONG_DIGITS = 32;
+    private static final int HEADER_DIGITS = 2 * LONG_DIGITS;
     private static final int FINGERPRINT_DIGITS = 16;
     private static final int KIND_DIGITS = 2;
 
-    static Bytes write(byte[] json, int fingerprint, List<Integer> kinds) {
-        int end = endOfJson(Bytes.wrap(json));
-        byte[] stored = Arrays.copyOf(json, end + FINGERPRINT_DIGITS + KIND_DIGITS * kinds.size());
-        int at = write(stored, end, fingerprint, FINGERPRINT_DIGITS);
+    /** Takes what a codec has written, without the white space at its end. */
+    static StoredJson of(byte[] json, int fingerprint, List<Integer> kinds) {
+        return new StoredJson(Bytes.slice(json, 0, endOfJson(Bytes.wrap(json))), OptionalInt.of(fingerprint), kinds);
+    }
+
+    /** Returns the length of the stored form without a header. */
+    int size() {
+        return json.size() + (fingerprint.isPresent() ? FINGERPRINT_DIGITS : 0) + KIND_DIGITS * kinds.size();
+    }
+
+    Bytes write(long keyFields, long basis) {
+        boolean hasHeader = keyFields != CacheKey.NO_FIELDS || basis != FOR_ALL;
+        byte[] stored = new byte[(hasHeader ? HEADER_DIGITS : 0) + size()];
+        int at = 0;
+        if (hasHeader) {
+            at = write(stored, write(stored, 0, keyFields, LONG_DIGITS), basis, LONG_DIGITS);
+        }
+        json.copyTo(stored, at);
+        at += json.size();
+        if (fingerprint.isPresent()) {
+            int number = fingerprint.getAsInt();
+            at = write(stored, at, basis == FOR_ALL ? number : ~number, FINGERPRINT_DIGITS);
+        }
         for (int kind : kinds) {
             at = write(stored, at, kind, KIND_DIGITS);
         }
         return Bytes.wrap(stored);
     }
 
-    private static int write(byte[] stored, int at, int number, int digits) {
+    private static int write(byte[] stored, int at, long number, int digits) {
         for (int i = 0; i < digits; i++) {
-            stored[at + i] = (byte) DIGITS.charAt((number >>> (2 * i)) & 3);
+            stored[at + i] = (byte) DIGITS.charAt((int) (number >>> (2 * i)) & 3);
         }
         return at + digits;
     }
 
     static StoredJson read(Bytes stored) {
-        int end = endOfJson(stored);
+        int start = hasHeader(stored) ? HEADER_DIGITS : 0;
+        int end = Math.max(start, endOfJson(stored));
         if (stored.size() - end < FINGERPRINT_DIGITS) {
-            return new StoredJson(stored, OptionalInt.empty(), List.of());
+            return new StoredJson(Bytes.slice(stored.array(), start, stored.size() - start), OptionalInt.empty(), List.of());
         }
         List<Integer> kinds = new ArrayList<>();
         for (int at = end + FINGERPRINT_DIGITS; at + KIND_DIGITS <= stored.size(); at += KIND_DIGITS) {
-            kinds.add(read(stored, at, KIND_DIGITS));
+            kinds.add((int) read(stored, at, KIND_DIGITS));
         }
+        int number = (int) read(stored, end, FINGERPRINT_DIGITS);
         return new StoredJson(
-                Bytes.slice(stored.array(), 0, end), OptionalInt.of(read(stored, end, FINGERPRINT_DIGITS)), kinds);
+                Bytes.slice(stored.array(), start, end - start),
+                OptionalInt.of(basis(stored) == FOR_ALL ? number : ~number),
+                kinds);
     }
 
-    private static int read(Bytes stored, int at, int digits) {
-        int number = 0;
+    static long keyFields(Bytes stored) {
+        return hasHeader(stored) ? read(stored, 0, LONG_DIGITS) : CacheKey.NO_FIELDS;
+    }
+
+    static long basis(Bytes stored) {
+        return hasHeader(stored) ? read(stored, LONG_DIGITS, LONG_DIGITS) : FOR_ALL;
+    }
+
+    private static boolean hasHeader(Bytes stored) {
+        int digits = 0;
+        while (digits < HEADER_DIGITS && digits < stored.size() && DIGITS.indexOf(stored.at(digits)) >= 0) {
+            digits++;
+        }
+        return digits == HEADER_DIGITS;
+    }
+
+    private static long read(Bytes stored, int at, int digits) {
+        long number = 0;
         for (int i = 0; i < digits; i++) {
-            number |= DIGITS.indexOf(stored.at(at + i)) << (2 * i);
+            number |= (long) DIGITS.indexOf(stored.at(at + i)) << (2 * i);
         }
         return number;
     }

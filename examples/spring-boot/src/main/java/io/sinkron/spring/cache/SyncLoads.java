@@ -1,126 +1,176 @@
 package io.sinkron.spring.cache;
 
-import io.sinkron.BadRequestException;
-import io.sinkron.Bytes;
-import io.sinkron.SinkronException;
-import io.sinkron.cache.CacheEntry;
-import io.sinkron.cache.LoadFailedException;
+import io.sinkron.ServiceKind;
+import io.sinkron.Sinkron;
+import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
-import io.sinkron.lock.LockService;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
-import org.springframework.cache.support.SimpleValueWrapper;
 
 /**
- * The loads of {@code sync = true}. A shared value is loaded once for the cluster, and a local one once for each
- * instance. Thread-safe.
+ * Lets the loads of {@code sync = true} run one at a time for each key. A caller takes a lock of the cluster, reads the
+ * key again, and loads it only if it is still absent. So a shared value is loaded once for the cluster, and a local one
+ * once for each instance.
+ *
+ * <p>The lock only saves work. A caller that doesn't get it, for whatever reason, loads for itself. Thread-safe.
  */
 @NullMarked
 final class SyncLoads {
-    /** How often a caller waits for a load that brings nothing, before it loads for itself. */
-    private static final int MAX_WAITS = 3;
+    /** How long a caller waits for the loads of others if the cache has no load timeout. */
+    private static final Duration USUAL_WAIT = Duration.ofSeconds(30);
+
+    /**
+     * How long a transaction keeps the lock after its load, so that the waiting callers get the committed value. It is
+     * short, because the transaction may itself be waiting for one of them, such as for a row of the database.
+     */
+    private static final Duration COMMIT_WAIT = Duration.ofSeconds(3);
+
+    /** The locks of the loads that run on this thread, in any cache. */
+    private static final ThreadLocal<@Nullable Set<String>> RUNNING = new ThreadLocal<>();
 
     private final CacheStore store;
-    private final LockService locks;
-    private final Duration loadTimeout;
-    private final Map<String, CompletableFuture<@Nullable Void>> running = new ConcurrentHashMap<>();
+    private final Sinkron node;
+    private final @Nullable Duration loadTimeout;
+    private final Duration maxWait;
 
-    SyncLoads(CacheStore store, LockService locks) {
+    /** The keys that a thread of this process is loading outside of a transaction. */
+    private final Map<CacheKey, CompletableFuture<@Nullable Void>> loadingHere = new ConcurrentHashMap<>();
+
+    /** @param loadTimeout null unless the application has set one */
+    SyncLoads(CacheStore store, Sinkron node, @Nullable Duration loadTimeout) {
         this.store = store;
-        this.locks = locks;
-        this.loadTimeout = store.entries().config().loadTimeout();
+        this.node = node;
+        this.loadTimeout = loadTimeout;
+        this.maxWait = Objects.requireNonNullElse(loadTimeout, USUAL_WAIT);
+    }
+
+    /** Returns whether this thread is within a load of the key, for which it must not wait. */
+    boolean isRunning(CacheKey key) {
+        Set<String> running = RUNNING.get();
+        return running != null && running.contains(lockName(key));
     }
 
     /**
-     * Loads a key on this thread, or waits for another caller's load.
+     * Returns a key's value from the load of another caller, or from a load on this thread.
      *
-     * @param plainly reads the key, and on a miss loads it without waiting for others
+     * @param pending the writes of this thread's transaction, if there is one
+     * @param read returns the key's value, or null
+     * @param readOrLoad returns the key's value, and loads and stores it if it is absent
      */
-    Cache.ValueWrapper load(String key, ValueType type, Callable<?> loader, Supplier<Cache.ValueWrapper> plainly) {
-        CompletableFuture<@Nullable Void> mine = new CompletableFuture<>();
-        for (int i = 0; i < MAX_WAITS; i++) {
-            CompletableFuture<@Nullable Void> other = running.putIfAbsent(key, mine);
-            if (other == null) {
-                try {
-                    Cache.ValueWrapper loaded = loadIfAbsent(key, type, loader);
-                    return loaded != null ? loaded : plainly.get();
-                } finally {
-                    running.remove(key);
-                    mine.complete(null);
-                }
-            }
-            other.copy()
-                    .completeOnTimeout(null, loadTimeout.toNanos(), TimeUnit.NANOSECONDS)
-                    .join();
-            if (store.value(key, store.read(key), type) != null) {
-                break;
-            }
+    Cache.ValueWrapper load(
+            CacheKey key,
+            @Nullable PendingWrites pending,
+            Supplier<Cache.@Nullable ValueWrapper> read,
+            Supplier<Cache.ValueWrapper> readOrLoad) {
+        long beganNanos = System.nanoTime();
+        // A thread that may hold the lock of another load waits at the cluster alone, which detects deadlocks.
+        if (pending != null || RUNNING.get() != null) {
+            return underLock(key, pending, beganNanos, readOrLoad);
         }
-        return plainly.get();
+        // The other threads of this process wait here. They then read at once, and needn't pass the lock on one by one.
+        CompletableFuture<@Nullable Void> mine = new CompletableFuture<>();
+        CompletableFuture<@Nullable Void> other = loadingHere.putIfAbsent(key, mine);
+        if (other != null) {
+            other.copy().completeOnTimeout(null, maxWait.toNanos(), TimeUnit.NANOSECONDS).join();
+            Cache.ValueWrapper found = read.get();
+            return found != null ? found : underLock(key, null, beganNanos, readOrLoad);
+        }
+        try {
+            return underLock(key, null, beganNanos, readOrLoad);
+        } finally {
+            loadingHere.remove(key);
+            mine.complete(null);
+        }
     }
 
-    /** Returns the loader's value if this thread has run it; null if the key has an entry, or another load failed. */
-    private Cache.@Nullable ValueWrapper loadIfAbsent(String key, ValueType type, Callable<?> loader) {
-        Optional<CacheEntry<Bytes>> entry = store.read(key);
-        if (store.isBypassed() || (entry.isPresent() && !entry.get().value().equals(CacheStore.MARK))) {
+    private Cache.ValueWrapper underLock(
+            CacheKey key, @Nullable PendingWrites pending, long beganNanos, Supplier<Cache.ValueWrapper> readOrLoad) {
+        LockHandle lock = acquire(key, maxWait.minusNanos(System.nanoTime() - beganNanos));
+        if (lock == null) {
+            return readOrLoad.get();
+        }
+        // After one long transaction has kept the others waiting in vain, each of them must not do so again.
+        boolean mayKeep = System.nanoTime() - beganNanos < COMMIT_WAIT.toNanos();
+        try {
+            return readOrLoad.get();
+        } finally {
+            CompletableFuture<@Nullable Void> stored = pending != null && mayKeep && pending.hasLoaded(key)
+                    ? pending.whenWritten().completeOnTimeout(null, COMMIT_WAIT.toNanos(), TimeUnit.NANOSECONDS)
+                    : CompletableFuture.completedFuture(null);
+            var unused = stored.thenCompose(done -> lock.closeAsync());
+        }
+    }
+
+    /**
+     * The loads of a thread have one owner, so the thread gets a lock again that its suspended transaction holds. That
+     * owner differs from the thread's own, so a lock of the application is never refused because of a load.
+     */
+    @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19
+    private @Nullable LockHandle acquire(CacheKey key, Duration wait) {
+        if (wait.isNegative() || !hasLocks()) {
             return null;
         }
-        AtomicBoolean hasBegun = new AtomicBoolean();
-        AtomicReference<CacheStore.@Nullable Encoded> loaded = new AtomicReference<>();
-        try {
-            entry.ifPresent(mark -> store.entries().removeIfVersion(key, mark.version()));
-            store.entries().get(key, absent -> {
-                hasBegun.set(true);
-                CacheStore.Encoded value = store.encode(type, loader.call());
-                loaded.set(value);
-                return store.entryFor(key, value);
-            });
-        } catch (LoadFailedException failed) {
-            // Another caller's failure arrives as a text, but each caller expects the method's own exception.
-            if (hasBegun.get() && loaded.get() == null) {
-                Throwable cause = failed.getCause();
-                throw new Cache.ValueRetrievalException(
-                        key, loader, cause == null || cause instanceof TimeoutException ? failed : cause);
-            }
-        } catch (SinkronException | BadRequestException failed) {
-            CacheStore.Encoded value = loaded.get();
-            Bytes stored = value == null ? null : value.stored();
-            if (!store.isTolerated(failed) && (stored == null || !store.isTooLarge(failed, stored))) {
-                throw failed;
-            }
-        }
-        CacheStore.Encoded value = loaded.get();
-        return value == null ? null : new SimpleValueWrapper(value.value());
+        LockRequest request = LockRequest.exclusive(lockName(key))
+                .owner("spring-cache/" + Thread.currentThread().getId())
+                .maxWait(Duration.ofMillis(wait.toMillis()));
+        return node.locks().lockAsync(request).handle((lock, refused) -> lock).join();
     }
 
-    /**
-     * Runs an asynchronous load after those of other callers. The cache's own loads block a thread, so these wait for a
-     * lock. A caller that doesn't get the lock loads all the same.
-     */
-    <T> CompletableFuture<T> inTurn(String key, Supplier<CompletableFuture<T>> load) {
-        if (store.isBypassed()) {
-            return load.get();
+    /** Runs an asynchronous load after those of other callers, without blocking a thread. */
+    <T> CompletableFuture<T> loadAsync(CacheKey key, Supplier<CompletableFuture<T>> readOrLoad) {
+        if (!hasLocks()) {
+            return readOrLoad.get();
         }
-        LockRequest turn = LockRequest.exclusive(
-                        "spring-cache/" + store.entries().name() + "/" + key)
-                .maxWait(loadTimeout);
         AtomicBoolean hasBegun = new AtomicBoolean();
-        return locks.withLockAsync(turn, lock -> {
+        return node.locks()
+                .withLockAsync(LockRequest.exclusive(lockName(key)).maxWait(maxWait), lock -> {
                     hasBegun.set(true);
-                    return load.get();
+                    return readOrLoad.get();
                 })
-                .exceptionallyCompose(failure -> hasBegun.get() ? CompletableFuture.failedFuture(failure) : load.get());
+                .exceptionallyCompose(
+                        failure -> hasBegun.get() ? CompletableFuture.failedFuture(failure) : readOrLoad.get());
+    }
+
+    private boolean hasLocks() {
+        return !store.isBypassed() && node.cluster().isReady(ServiceKind.LOCKS);
+    }
+
+    private String lockName(CacheKey key) {
+        return "spring-cache/" + store.entries().name() + "/" + key.text();
+    }
+
+    /** Calls the application's loader, and notes meanwhile that this thread is within that load. */
+    <T extends @Nullable Object> T run(CacheKey key, Supplier<T> loader) {
+        Set<String> outer = RUNNING.get();
+        Set<String> running = outer != null ? outer : new HashSet<>();
+        RUNNING.set(running);
+        boolean isNew = running.add(lockName(key));
+        try {
+            return loader.get();
+        } finally {
+            if (outer == null) {
+                RUNNING.remove();
+            } else if (isNew) {
+                running.remove(lockName(key));
+            }
+        }
+    }
+
+    /** Returns a loader that is interrupted after the cache's load timeout, if the application has set one. */
+    <T> Callable<T> timed(CacheKey key, Callable<T> loader) {
+        Duration timeout = loadTimeout;
+        return timeout == null ? loader : () -> LoadTimeout.call(loader, timeout, store.name(), key.text());
     }
 }

@@ -1,10 +1,12 @@
 package io.sinkron.spring.cache;
 
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +48,25 @@ final class ValueFields {
     /** Returns the instance fields outside of the JDK's classes, in an order that is the same in every process. */
     static List<Field> of(Class<?> type) {
         return INSTANCE_FIELDS.get(type);
+    }
+
+    /** Returns whether {@link #of} has all the state of a class, so that it inherits none from the JDK. */
+    static boolean haveWholeState(Class<?> type) {
+        Class<?> base = type;
+        while (!isOfJdk(base)) {
+            base = Objects.requireNonNull(base.getSuperclass());
+        }
+        return !isOfJdk(type) && (base == Object.class || base == Record.class || base == Number.class);
+    }
+
+    static boolean isProxy(Class<?> type) {
+        return type.isSynthetic() || type.getName().contains("$$") || type.getName().contains("$HibernateProxy");
+    }
+
+    /** Looks for an annotation of Jackson by its name, because the application may lack Jackson. */
+    static boolean hasAnnotation(AnnotatedElement element, String simpleName) {
+        return Stream.of(element.getAnnotations())
+                .anyMatch(found -> found.annotationType().getSimpleName().equals(simpleName));
     }
 
     /** Returns whether a static field of the object's own class refers to it, so that programs may use {@code ==}. */

@@ -79,6 +79,11 @@ record ValueType(
         return type;
     }
 
+    /** Returns whether the caller can take this object. */
+    boolean admits(@Nullable Object value) {
+        return value == null || rawClass.isInstance(value);
+    }
+
     /** A cache may hold values of other types than its usual one; these are written as their own class. */
     Type written(Object value) {
         return usual != null && ResolvableType.forType(usual).toClass().isInstance(value) ? usual : value.getClass();

@@ -35,8 +35,14 @@ public final class Transaction {
         /** Drops the values that were loaded or put so far, because some of the transaction's work is undone. */
         void dropValues();
 
+        /**
+         * Finds out which keys others have changed since the transaction began. All participants do this before any of
+         * them writes, so that none takes the transaction's own writes for such changes.
+         */
+        void prepare(long beganNanos);
+
         /** Writes the changes, and the values that weren't dropped. */
-        void end(long beganNanos);
+        void end();
     }
 
     @SuppressWarnings("unchecked") // each owner has one class of participants
@@ -90,7 +96,8 @@ public final class Transaction {
             sends.clear();
             participants.values().forEach(Participant::dropValues);
         }
-        participants.values().forEach(cache -> run(() -> cache.end(beganNanos)));
+        participants.values().forEach(cache -> run(() -> cache.prepare(beganNanos)));
+        participants.values().forEach(cache -> run(cache::end));
         sends.forEach(Transaction::run);
         releases.forEach(Transaction::run);
     }

@@ -1,0 +1,102 @@
+package io.sinkron.spring.cache;
+
+import java.io.InputStream;
+import java.io.Reader;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Enumeration;
+import java.util.IdentityHashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.BaseStream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.Assert;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * The rules for <i>direct</i> calls, which the application makes on Spring's {@code Cache} itself. No method stands
+ * behind a direct {@code put} that could load the value again. So the value is shared even if JSON changes it.
+ */
+@NullMarked
+final class DirectCalls {
+    private static final int MAX_FRAMES = 24;
+    private static final int MAX_OBJECTS = 1_000_000;
+
+    private DirectCalls() {}
+
+    /**
+     * Returns whether this thread's call of a cache is direct. An annotation that names its own cache manager or
+     * resolver reaches the cache in the same way as a direct call, and only the stack tells them apart. The search ends
+     * at a proxy, because an interceptor beyond it belongs to an outer method.
+     */
+    static boolean isDirect() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.limit(MAX_FRAMES)
+                        .map(StackWalker.StackFrame::getClassName)
+                        .takeWhile(name -> !name.startsWith("org.springframework.aop."))
+                        .noneMatch(name -> name.startsWith("org.springframework.cache.") && name.contains(".interceptor.")));
+    }
+
+    /**
+     * Checks that writing a value as JSON leaves it as it is.
+     *
+     * @return whether the value has objects of the application's classes, which only a typed reader gets back
+     * @throws IllegalArgumentException if writing would consume a part of the value, or load a lazy association
+     */
+    static boolean checkWritable(Object value) {
+        Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+        List<@Nullable Object> open = new ArrayList<>(List.of(value));
+        boolean hasOwnClasses = false;
+        while (!open.isEmpty()) {
+            Object part = open.remove(open.size() - 1);
+            if (part == null || part instanceof String || !seen.add(part)) {
+                continue;
+            }
+            Class<?> type = part.getClass();
+            Assert.isTrue(seen.size() <= MAX_OBJECTS, "it has more than " + MAX_OBJECTS + " objects");
+            Assert.isTrue(!isConsumable(part), () -> "a " + type.getName() + " can be read only once");
+            Assert.isTrue(!isLazy(part), () -> "a " + type.getName() + " is a proxy, or isn't loaded");
+            hasOwnClasses |= !ValueFields.isOfJdk(type);
+            if (part instanceof Collection || part instanceof Map || part instanceof Optional || type.isArray()) {
+                open.addAll(PlainData.parts(part));
+            } else if (!(part instanceof Enum)) {
+                ValueFields.of(type).stream()
+                        .filter(DirectCalls::mayBeWritten)
+                        .forEach(field -> open.add(ValueFields.read(field, part)));
+            }
+        }
+        return hasOwnClasses;
+    }
+
+    private static boolean isConsumable(Object part) {
+        return part instanceof Iterator
+                || part instanceof Enumeration
+                || part instanceof BaseStream
+                || part instanceof InputStream
+                || part instanceof Reader;
+    }
+
+    /** Hibernate's collections tell whether they are loaded. */
+    private static boolean isLazy(Object part) {
+        Method isLoaded = part instanceof Collection || part instanceof Map
+                ? ReflectionUtils.findMethod(part.getClass(), "wasInitialized")
+                : null;
+        return isLoaded != null
+                ? !Boolean.TRUE.equals(ReflectionUtils.invokeMethod(isLoaded, part))
+                : ValueFields.isProxy(part.getClass());
+    }
+
+    private static boolean mayBeWritten(Field field) {
+        return !Modifier.isTransient(field.getModifiers())
+                && !field.isSynthetic()
+                && !ValueFields.hasAnnotation(field, "JsonIgnore");
+    }
+}

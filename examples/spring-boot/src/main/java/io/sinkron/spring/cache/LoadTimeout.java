@@ -1,0 +1,75 @@
+package io.sinkron.spring.cache;
+
+import io.sinkron.Refusal;
+import io.sinkron.cache.LoadFailedException;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.NullMarked;
+
+/** Interrupts a load that takes too long. The interrupt reaches only the load, and not what its thread does next. */
+@NullMarked
+final class LoadTimeout {
+    private final Thread thread = Thread.currentThread();
+    private boolean hasEnded;
+    private boolean isInterrupted;
+
+    /** Has the code of a failed load of any coherent cache. */
+    private record TooSlow(String detail) implements Refusal {
+        @Override
+        public String code() {
+            return "load-failed";
+        }
+
+        @Override
+        public boolean isRetryable() {
+            return true;
+        }
+    }
+
+    private LoadTimeout() {}
+
+    /**
+     * Calls a loader on this thread. A loader that ignores the interrupt and returns still has its value.
+     *
+     * @throws LoadFailedException if the loader fails after it was interrupted
+     */
+    static <T> T call(Callable<T> loader, Duration timeout, String cache, String key) throws Exception {
+        LoadTimeout load = new LoadTimeout();
+        CompletableFuture<Boolean> isLate =
+                new CompletableFuture<Boolean>().completeOnTimeout(true, timeout.toNanos(), TimeUnit.NANOSECONDS);
+        var unused = isLate.thenRun(load::interrupt);
+        try {
+            return loader.call();
+        } catch (Exception failed) {
+            if (!load.end()) {
+                throw failed;
+            }
+            String reason = "it took longer than the load-timeout of " + timeout;
+            throw new LoadFailedException(
+                    new TooSlow("Loading the key " + key + " of the cache '" + cache + "' failed: " + reason),
+                    new TimeoutException(reason));
+        } finally {
+            load.end();
+            isLate.complete(false);
+        }
+    }
+
+    private synchronized void interrupt() {
+        if (!hasEnded) {
+            isInterrupted = true;
+            thread.interrupt();
+        }
+    }
+
+    /** Takes the interrupt back, and returns whether there was one. */
+    private synchronized boolean end() {
+        if (isInterrupted && !hasEnded) {
+            Thread.interrupted();
+        }
+        hasEnded = true;
+        return isInterrupted;
+    }
+}
