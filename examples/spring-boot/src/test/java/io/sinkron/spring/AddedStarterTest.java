@@ -99,6 +99,15 @@ class AddedStarterTest {
         public void changed(String article) {}
     }
 
+    record Article(String name) {}
+
+    public static class Catalog {
+        @Cacheable("articles")
+        public List<Article> articles() {
+            return List.of(new Article("tea"));
+        }
+    }
+
     static class Expiry {
         @Bean
         Caffeine<Object, Object> expiry() {
@@ -287,6 +296,8 @@ class AddedStarterTest {
                         second.getBean(CacheManager.class).getCache("prices"));
                 Apps.await("the other instance has the value", () -> elsewhere.get("tea") != null);
             }
+            // Redis's cache can't store these records, so this application has its Redis for something else.
+            assertTakenOver("WARN", Provider.REDIS, address, Catalog.class);
         } finally {
             redis.destroyForcibly().waitFor();
         }

@@ -76,8 +76,11 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
             BootProvider provider = found.get();
             List<String> settings = settings(provider);
             List<String> reasons = new ArrayList<>(settings);
-            reasons.addAll(connection(provider));
-            if (!reasons.isEmpty() && !isSinkronWanted()) {
+            boolean isWanted = isSinkronWanted();
+            if (!isWanted) {
+                reasons.addAll(connection(provider));
+            }
+            if (!isWanted && !reasons.isEmpty()) {
                 LOG.info(
                         "Spring's caches stay with the provider '{}', which the application has configured: {}. For"
                                 + " Sinkron's caches, set spring.cache.type=sinkron",
@@ -112,7 +115,13 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
         return settings;
     }
 
-    /** An address that only repeats Spring Boot's default says no more about Redis than the class path does. */
+    /**
+     * Returns the beans and properties that connect a shared provider to its servers.
+     *
+     * <p>An address that only repeats Spring Boot's default says no more about Redis than the class path does. And an
+     * application whose values aren't serializable uses its Redis for something else, because Spring Boot's cache for
+     * Redis would fail each of its calls.
+     */
     private List<String> connection(BootProvider provider) {
         List<String> reasons = new ArrayList<>();
         provider.connectionBeans().forEach(bean -> reasons.add("the bean " + bean));
@@ -121,6 +130,9 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
                     .map(option -> REDIS + option)
                     .filter(name -> hasValue(name, "localhost", "127.0.0.1", "6379"))
                     .forEach(reasons::add);
+            if (!reasons.isEmpty() && CachedTypes.anyIsUnserializable(context.getBeanFactory())) {
+                reasons.clear();
+            }
         }
         return reasons;
     }
