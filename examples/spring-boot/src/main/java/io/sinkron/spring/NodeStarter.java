@@ -107,7 +107,7 @@ final class NodeStarter {
         require(
                 hasMembers || !(set.join() || set.clientIfNotMember() || set.bind() != null),
                 "members",
-                "join, client-if-not-member and bind need the members, such as n1=10.0.0.1:7400,n2=10.0.0.2:7400");
+                "join, client-if-not-member and bind need the members, such as n1=10.0.0.1:7401,n2=10.0.0.2:7401");
         require(!(set.join() && set.clientIfNotMember()), "join", "set either join or client-if-not-member");
         require(
                 set.dataDirectory() == null || !set.volatileLog(),

@@ -38,7 +38,8 @@ import org.springframework.core.env.Environment;
 /**
  * Starts a node from the properties below {@code sinkron}, and connects it to Spring. The application's own beans
  * replace the {@link Sinkron}, the {@link Codecs}, the {@link QueueSender} and the {@link CacheManager}. With
- * {@code sinkron.enabled=false} none of this applies.
+ * {@code sinkron.enabled=false} none of this applies. A cache provider that the application has configured stays,
+ * unless a cluster, a bean or a property asks for Sinkron's caches.
  */
 @NullMarked
 @AutoConfiguration(

@@ -1,7 +1,67 @@
 /**
  * Sinkron in a Spring Boot application: a node from properties, {@link io.sinkron.spring.WithLock}, {@link
  * io.sinkron.spring.RunOnce}, {@link io.sinkron.spring.QueueListener}, {@link io.sinkron.spring.QueueSender}, and a
- * cache manager.
+ * cache manager. The manual's page on Spring Boot teaches their use. This page has the rare cases.
+ *
+ * <h2>Placeholders</h2>
+ *
+ * <p>Every text in one of the starter's annotations may have placeholders, as in <code>"${jobs.name}"</code>, and
+ * expressions, as in <code>"#{…}"</code>. Both are resolved only once, and not for each call.
+ *
+ * <h2>Class data sharing</h2>
+ *
+ * <p>A training run with {@code -Dspring.context.exit=onRefresh} gets a node in memory. It touches no cluster and no
+ * directory.
+ *
+ * <h2>Keys of caches</h2>
+ *
+ * <p>A key's text names its entry in the cluster. For a class of the application that is its {@code toString()}. A hit
+ * also compares the key's fields: those that its {@code equals} compares, or all if it has no {@code equals}. So no key
+ * gets another key's value.
+ *
+ * <ul>
+ * <li>Keys with the same text have one entry. Evicting or putting one of them ends the values of all. Only one of them
+ *     has a shared value, and the others' loaded values are local.
+ * <li>A key without {@code toString()} gets its text from the fields that {@code equals} compares. The starter finds
+ *     them by calling {@code equals} with incomplete copies of the key.
+ * <li>An object with neither method is equal to itself alone.
+ * <li>Numbers are compared by their text, so the {@code Integer} 1 and the {@code Long} 1 are one key.
+ * </ul>
+ *
+ * <p>A cache whose name is longer than 64 bytes has a shortened name in the cluster's status and in the node's meters.
+ *
+ * <h2>Values of caches</h2>
+ *
+ * <ul>
+ * <li>A subclass that the method's return type doesn't name with {@code @JsonSubTypes} stays local. So does a view of a
+ *     collection, a constant of its class, and a cycle of references that isn't declared to Jackson.
+ * <li>The copy of a value that refers to one object twice has two equal objects there.
+ * <li>For a local value, the cluster keeps only a small token. An eviction removes it, and so ends the objects of all
+ *     instances.
+ * <li>An entry is read only as the type that it was written with. Entries of release 0.2.0 don't name their type and
+ *     weren't checked, so they are read as they are.
+ * <li>A miss stores a placeholder for up to 10 minutes, which a concurrent eviction removes. The loaded value is stored
+ *     only if the placeholder is still there. An annotation that names a {@code cacheManager} or {@code cacheResolver}
+ *     gets no placeholder, and the cache doesn't learn its method's return type.
+ * <li>{@code Cache.get(key)} loads no class. It finds a value that another instance has put if the value consists of
+ *     the JDK's classes, or if this instance has named its type in a method, in a call or in the option {@code type}.
+ * <li>The instance that has put a value directly gets the object itself if JSON would change it.
+ * </ul>
+ *
+ * <h2>Caches in transactions</h2>
+ *
+ * <p>The cache {@code sinkron.spring.evictions} records which keys have changed, so that a transaction doesn't store a
+ * value from an older snapshot. Instances of release 0.2.0 don't write these records. If another caller has put the key
+ * since the transaction began, the transaction's own direct {@code put} is still stored, but only direct reads get it.
+ * A rollback to a savepoint drops all values that the transaction has loaded or put until then.
+ *
+ * <p>A transaction keeps as many loaded values for each cache as the cache's {@code max-entries}, and doesn't store
+ * further ones. It keeps as many changed keys, and at least 16,384. With more changes it clears the cache instead.
+ *
+ * <h2>Kotlin</h2>
+ *
+ * <p>A cached suspending function waits for a read from the cluster only on a thread where Reactor permits blocking.
+ * On any other thread, it runs its body unless this instance has a copy of the value.
  */
 @NullMarked
 package io.sinkron.spring;
