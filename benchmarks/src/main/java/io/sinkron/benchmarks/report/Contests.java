@@ -50,6 +50,7 @@ final class Contests {
                 hotBucket(),
                 hits(),
                 springHits(),
+                springLists(),
                 serverLocks(),
                 withRelease(
                         "locks",
@@ -286,6 +287,19 @@ final class Contests {
                 18,
                 List.of(ours, caffeine),
                 List.of(new Goal("1,000 hits through `@Cacheable`", ours, caffeine, 1, MEAN_TIME, 2)));
+    }
+
+    private static Contest springLists() {
+        Entry ours = Entry.peer("Sinkron, shared", "linearizable", "SpringHits$ListsOfSinkron", 1)
+                .alone(1);
+        Entry caffeine = Entry.peer("Spring's Caffeine cache", "this process only", "SpringHits$ListsOfCaffeine", 1)
+                .alone(1);
+        return new Contest(
+                "spring-lists",
+                "1,000 hits of an immutable list of 1,000 records through @Cacheable",
+                18,
+                List.of(ours, caffeine),
+                List.of(new Goal("1,000 hits of an immutable list", ours, caffeine, 1, MEAN_TIME, 2)));
     }
 
     private static Contest misses() {

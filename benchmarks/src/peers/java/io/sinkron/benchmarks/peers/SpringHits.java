@@ -3,8 +3,11 @@ package io.sinkron.benchmarks.peers;
 import io.sinkron.benchmarks.report.Contender;
 import io.sinkron.benchmarks.report.Hits;
 import io.sinkron.spring.SinkronAutoConfiguration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.Cacheable;
@@ -15,11 +18,39 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 
-/** Hits of a method with Spring's {@code @Cacheable}. Both caches return the object that the method has returned. */
+/** Hits of a method with Spring's {@code @Cacheable}: of a text that stays local, and of a shared list of records. */
 @NullMarked
 public abstract class SpringHits extends Hits.LocalHits {
-    private SpringHits(AnnotationConfigApplicationContext app) {
-        super(app.getBean(Catalog.class)::find, app);
+    private static final int LISTS = 16;
+    private static final int ROWS = 1_000;
+
+    private SpringHits(AnnotationConfigApplicationContext app, Function<Catalog, Function<Long, ?>> method) {
+        super(filled(method.apply(app.getBean(Catalog.class))), app);
+    }
+
+    private static Function<Long, ?> filled(Function<Long, ?> method) {
+        for (long key = 0; key < Contender.KEYS; key++) {
+            var unused = method.apply(key);
+        }
+        return method;
+    }
+
+    private static Function<Long, ?> texts(Catalog catalog) {
+        return catalog::find;
+    }
+
+    private static Function<Long, ?> lists(Catalog catalog) {
+        return key -> catalog.rows(key % LISTS);
+    }
+
+    /** A list that stayed local, such as without Jackson, would be fast for the wrong reason. */
+    @SuppressWarnings("ReferenceEquality") // the hit of a local value is the very object of its miss
+    private static Function<Long, ?> sharedLists(Catalog catalog) {
+        List<Row> miss = catalog.rows(0L);
+        if (catalog.rows(0L) == miss) {
+            throw new IllegalStateException("the list is not shared");
+        }
+        return lists(catalog);
     }
 
     private static AnnotationConfigApplicationContext start(Class<?> caches) {
@@ -32,11 +63,11 @@ public abstract class SpringHits extends Hits.LocalHits {
                         "hits", Map.of("sinkron.caches.work.values", "local", "sinkron.allow-single-node", "true")));
         app.register(Catalog.class, caches);
         app.refresh();
-        for (long key = 0; key < Contender.KEYS; key++) {
-            app.getBean(Catalog.class).find(key);
-        }
         return app;
     }
+
+    /** An element of a cached list. */
+    public record Row(long id, String name, String city, long cents) {}
 
     /** The application. */
     @EnableCaching
@@ -51,13 +82,24 @@ public abstract class SpringHits extends Hits.LocalHits {
             }
             return "x".repeat(Contender.VALUE_BYTES) + key;
         }
+
+        /** Returns an immutable list, and fails after each list was loaded once. */
+        @Cacheable("rows")
+        public List<Row> rows(Long key) {
+            if (loads.incrementAndGet() > LISTS) {
+                throw new IllegalStateException("no hit");
+            }
+            return LongStream.range(0, ROWS)
+                    .mapToObj(row -> new Row(row, "name " + row, "city " + key, row * 100))
+                    .toList();
+        }
     }
 
     /** With the starter's cache manager and a node in memory. */
     public static final class OfSinkron extends SpringHits {
         /** Starts the application and fills the cache. */
         public OfSinkron() {
-            super(start(SinkronAutoConfiguration.class));
+            super(start(SinkronAutoConfiguration.class), SpringHits::texts);
         }
     }
 
@@ -65,7 +107,23 @@ public abstract class SpringHits extends Hits.LocalHits {
     public static final class OfCaffeine extends SpringHits {
         /** Starts the application and fills the cache. */
         public OfCaffeine() {
-            super(start(Caffeines.class));
+            super(start(Caffeines.class), SpringHits::texts);
+        }
+    }
+
+    /** Lists of records with the starter's cache manager, which shares them as JSON. */
+    public static final class ListsOfSinkron extends SpringHits {
+        /** Starts the application and fills the cache. */
+        public ListsOfSinkron() {
+            super(start(SinkronAutoConfiguration.class), SpringHits::sharedLists);
+        }
+    }
+
+    /** Lists of records with Spring's cache manager for Caffeine. */
+    public static final class ListsOfCaffeine extends SpringHits {
+        /** Starts the application and fills the cache. */
+        public ListsOfCaffeine() {
+            super(start(Caffeines.class), SpringHits::lists);
         }
     }
 

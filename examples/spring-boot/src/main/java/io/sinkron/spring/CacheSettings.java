@@ -134,7 +134,8 @@ final class CacheSettings {
     }
 
     CacheConfig<String, Bytes> config(String cache, int level) {
-        CacheConfig.Builder<String, Bytes> config = CacheConfig.builder(CacheSetup.storedName(cache), Codec.utf8(), STORED);
+        CacheConfig.Builder<String, Bytes> config =
+                CacheConfig.builder(CacheSetup.storedName(cache), Codec.utf8(), STORED);
         takenOver.forEach(option -> option.accept(config));
         if (defaults != null) {
             apply("cache-defaults.", defaults, config);

@@ -14,7 +14,8 @@ final class KeyTexts {
         return KeyText.of(key, part -> {
             Assert.isTrue(
                     !KeyText.isWithoutText(part),
-                    () -> "A key of " + part.getClass() + " differs from process to process: make it a record, give it a"
+                    () -> "A key of " + part.getClass()
+                            + " differs from process to process: make it a record, give it a"
                             + " toString() with all that equals() compares, or choose another key");
             return null;
         });

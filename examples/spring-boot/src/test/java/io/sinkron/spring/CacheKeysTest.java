@@ -33,7 +33,8 @@ import org.springframework.data.domain.Sort;
 /** Any object can be a key, and no key gets another key's value. */
 @Timeout(120)
 class CacheKeysTest {
-    private static final String LONG_NAME = "com.example.shop.catalog.repository.ProductRepository.productsByCategoryAndOwner";
+    private static final String LONG_NAME =
+            "com.example.shop.catalog.repository.ProductRepository.productsByCategoryAndOwner";
 
     private static TwoInstances apps;
     private static Clinic first;
@@ -55,7 +56,10 @@ class CacheKeysTest {
 
         @Override
         public boolean equals(Object other) {
-            return other instanceof Filter filter && filter.name.equals(name) && owner == filter.owner && day == filter.day;
+            return other instanceof Filter filter
+                    && filter.name.equals(name)
+                    && owner == filter.owner
+                    && day == filter.day;
         }
 
         @Override
@@ -151,7 +155,8 @@ class CacheKeysTest {
             assertEquals("one", first.visits(key.apply(1), () -> "one"), kind);
             assertEquals("one", second.visits(key.apply(1), () -> "loaded again"), kind);
             assertEquals("two", first.visitsOnce(key.apply(2), () -> "two"), kind);
-            assertEquals("three", second.visitsLater(key.apply(3), () -> "three").join(), kind);
+            assertEquals(
+                    "three", second.visitsLater(key.apply(3), () -> "three").join(), kind);
             assertEquals("one", first.visits(key.apply(1), () -> "loaded again"), kind);
             assertEquals("two", first.visits(key.apply(2), () -> "loaded again"), kind);
             assertNull(apps.there("visits").get(key.apply(4), String.class), kind);
@@ -166,8 +171,8 @@ class CacheKeysTest {
         Entity cyclic = new Entity(name, new Object[1]);
         ((Object[]) cyclic.owner)[0] = cyclic;
         Function<Integer, Runnable> lambda = number -> () -> assertTrue(number > 0);
-        List<Object> keys =
-                List.of(new Warehouse(), new Warehouse(), new Object(), new Object(), cyclic, lambda.apply(1), lambda.apply(2));
+        List<Object> keys = List.of(
+                new Warehouse(), new Warehouse(), new Object(), new Object(), cyclic, lambda.apply(1), lambda.apply(2));
         keys.forEach(key -> first.visits(key, () -> "of " + keys.indexOf(key)));
         keys.forEach(key -> assertEquals("of " + keys.indexOf(key), first.visits(key, hit())));
         second.evict(new Warehouse());
@@ -191,7 +196,9 @@ class CacheKeysTest {
         String text = Pet.class.getName() + '"' + name + '"';
         Codec<String> json = apps.first().getBean(Codecs.class).json(String.class);
         first.visits(new Pet(name, 1), () -> "one");
-        assertEquals("one", json.decode(apps.entries("visits").get(text).orElseThrow().array()));
+        assertEquals(
+                "one",
+                json.decode(apps.entries("visits").get(text).orElseThrow().array()));
         first.visits(new Pet(name, 2), () -> "two");
 
         apps.entries("visits").put(text, Bytes.wrap(json.encode("of an unknown owner")));

@@ -44,7 +44,9 @@ class CacheTransactionsTest {
             return source.get();
         }
 
-        @CachePut(cacheNames = {"rates", "history"}, key = "#p0")
+        @CachePut(
+                cacheNames = {"rates", "history"},
+                key = "#p0")
         public String put(String currency, String rate) {
             return rate;
         }
@@ -94,12 +96,14 @@ class CacheTransactionsTest {
             assertEquals("rate " + key, second.history("currency " + key, () -> "lost"));
         }
         assertEquals("stays", second.rate(id + "absent", hit()));
-        List.of(id, id + "early", id + "evicted").forEach(key -> assertNull(apps.there("rates").get(key), key));
+        List.of(id, id + "early", id + "evicted")
+                .forEach(key -> assertNull(apps.there("rates").get(key), key));
     }
 
     @Test
     void aPutAfterAClearStillGivesWayToAnotherInstancesChange() {
-        for (Runnable change : List.<Runnable>of(second::clear, () -> apps.there("rates").evict(id))) {
+        for (Runnable change :
+                List.<Runnable>of(second::clear, () -> apps.there("rates").evict(id))) {
             apps.inTransaction(() -> {
                 first.clear();
                 first.put(id, "from an old snapshot");

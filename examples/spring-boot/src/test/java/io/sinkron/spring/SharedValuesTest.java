@@ -122,10 +122,23 @@ class SharedValuesTest {
         assertNull(apps.here("codes").putIfAbsent(id + "absent", code));
         for (String key : List.of(id, id + "later", id + "absent")) {
             assertSame(code, apps.here("codes").get(key, Code.class));
-            assertTrue(code.sent().isEqual(apps.there("codes").get(key, Code.class).sent()));
-            assertEquals("4711", ((Code) ((Cache.ValueWrapper) apps.there("codes").retrieve(key).join()).get()).digits());
-            assertEquals("4711", apps.there("codes").get(key, () -> new Code("loaded", null)).digits());
-            assertEquals("4711", ((Code) apps.there("codes").putIfAbsent(key, new Code("other", null)).get()).digits());
+            assertTrue(
+                    code.sent().isEqual(apps.there("codes").get(key, Code.class).sent()));
+            assertEquals(
+                    "4711",
+                    ((Code) ((Cache.ValueWrapper)
+                                            apps.there("codes").retrieve(key).join())
+                                    .get())
+                            .digits());
+            assertEquals(
+                    "4711",
+                    apps.there("codes").get(key, () -> new Code("loaded", null)).digits());
+            assertEquals(
+                    "4711",
+                    ((Code) apps.there("codes")
+                                    .putIfAbsent(key, new Code("other", null))
+                                    .get())
+                            .digits());
         }
     }
 
@@ -141,7 +154,10 @@ class SharedValuesTest {
         assertEquals(Map.of("article", 17), there.get(id).get());
         assertEquals(Map.of("article", 17), there.get(id, Map.class));
 
-        here.put(id, Collections.unmodifiableList(List.of(new Row(1, "tea", List.of())).subList(0, 1)));
+        here.put(
+                id,
+                Collections.unmodifiableList(
+                        List.of(new Row(1, "tea", List.of())).subList(0, 1)));
         assertNull(there.get(id), "a list of maps would fail the caller's cast");
         assertEquals(List.of(Map.of("id", 1, "name", "tea", "tags", List.of())), there.get(id, List.class));
         assertEquals(1, ((List<?>) there.putIfAbsent(id, List.of()).get()).size());

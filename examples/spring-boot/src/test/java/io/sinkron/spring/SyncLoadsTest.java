@@ -88,7 +88,14 @@ class SyncLoadsTest {
     private void awaitWaiters(int count) {
         Apps.await(
                 count + " callers wait",
-                () -> apps.cluster().node("n1").locks().administration().status(lock("rates", id)).waiters().size() == count);
+                () -> apps.cluster()
+                                .node("n1")
+                                .locks()
+                                .administration()
+                                .status(lock("rates", id))
+                                .waiters()
+                                .size()
+                        == count);
     }
 
     private static String sleep(Duration time, String result) {
@@ -111,8 +118,8 @@ class SyncLoadsTest {
             return "rate";
         };
         Stream.of(apps.first(), apps.second(), apps.first(), apps.second(), apps.first(), apps.second())
-                .map(app -> Apps.inThread(
-                        () -> transaction(app).execute(status -> app.getBean(Reports.class).rate(id, source))))
+                .map(app -> Apps.inThread(() -> transaction(app)
+                        .execute(status -> app.getBean(Reports.class).rate(id, source))))
                 .toList()
                 .forEach(read -> assertEquals("rate", read.join()));
         assertEquals(1, loads.get());
@@ -140,7 +147,9 @@ class SyncLoadsTest {
     void aTransactionMayWaitForACallerThatWaitsForItsCommit() {
         apps.inTransaction(() -> {
             first.rate(id, () -> "uncommitted");
-            assertEquals("committed", Apps.inThread(() -> second.rate(id, () -> "committed")).join());
+            assertEquals(
+                    "committed",
+                    Apps.inThread(() -> second.rate(id, () -> "committed")).join());
         });
     }
 
@@ -150,8 +159,11 @@ class SyncLoadsTest {
         assertEquals("outer inner", second.rate(id, hit()));
 
         Supplier<CompletableFuture<String>> inner = () -> CompletableFuture.completedFuture("inner");
-        assertEquals("inner", first.rate(id + 1, () -> first.rateLater(id + 1, inner).join()));
-        assertEquals("inner", first.rateLater(id + 2, () -> first.rateLater(id + 2, inner)).join());
+        assertEquals(
+                "inner", first.rate(id + 1, () -> first.rateLater(id + 1, inner).join()));
+        assertEquals(
+                "inner",
+                first.rateLater(id + 2, () -> first.rateLater(id + 2, inner)).join());
 
         TransactionTemplate separate = transaction(apps.first());
         separate.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
@@ -184,7 +196,8 @@ class SyncLoadsTest {
     void aCallerWaitsNoLongerThanTheLoadTimeout() {
         Supplier<String> elsewhere = () -> {
             Supplier<String> own = () -> "own";
-            return Apps.inThread(() -> first.hasty(id, own)).join() + Apps.inThread(() -> second.hasty(id, own)).join();
+            return Apps.inThread(() -> first.hasty(id, own)).join()
+                    + Apps.inThread(() -> second.hasty(id, own)).join();
         };
         assertEquals("ownown", first.hasty(id, elsewhere));
     }

@@ -29,14 +29,13 @@ record TwoInstances(TestCluster cluster, ConfigurableApplicationContext first, C
 
     static TwoInstances start(Object... parts) {
         TestCluster cluster = TestCluster.start(1);
-        return new TwoInstances(cluster, instance(cluster.node("n1"), parts), instance(cluster.addClient("second"), parts));
+        return new TwoInstances(
+                cluster, instance(cluster.node("n1"), parts), instance(cluster.addClient("second"), parts));
     }
 
     private static ConfigurableApplicationContext instance(Sinkron node, Object[] parts) {
-        return Apps.start(Stream.concat(
-                        Stream.of(node, Database.class),
-                        Stream.of(parts))
-                .toArray());
+        return Apps.start(
+                Stream.concat(Stream.of(node, Database.class), Stream.of(parts)).toArray());
     }
 
     /** Returns a source that fails the test if a cached method asks it. */

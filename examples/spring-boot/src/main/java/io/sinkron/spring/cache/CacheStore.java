@@ -71,7 +71,8 @@ final class CacheStore {
         static final Prepared FAILED = new Prepared(Optional.empty(), Since.EVICTED);
     }
 
-    CacheStore(Sinkron node, CacheSetup setup, CacheValues values, @Nullable EvictionLog evictions, boolean isRequired) {
+    CacheStore(
+            Sinkron node, CacheSetup setup, CacheValues values, @Nullable EvictionLog evictions, boolean isRequired) {
         this.entries = node.cache(setup.config());
         this.values = values;
         this.isTransactionAware = setup.isTransactionAware();
@@ -205,7 +206,8 @@ final class CacheStore {
 
     private CompletableFuture<Boolean> replace(Miss miss, Bytes stored) {
         return ifServed(
-                () -> entries.replaceIfVersionAsync(miss.key().text(), miss.entry().version(), stored, AS_VALUE, options)
+                () -> entries.replaceIfVersionAsync(
+                                miss.key().text(), miss.entry().version(), stored, AS_VALUE, options)
                         .thenApply(OptionalLong::isPresent)
                         .whenComplete((isWritten, failure) -> {
                             if (failure != null) {
@@ -224,7 +226,9 @@ final class CacheStore {
             objects.keep(key, basis, value.value());
         }
         StoredJson json = value.json();
-        return json == null ? LocalObjects.token(basis) : json.write(key.fields(), value.isExact() ? StoredJson.FOR_ALL : basis);
+        return json == null
+                ? LocalObjects.token(basis)
+                : json.write(key.fields(), value.isExact() ? StoredJson.FOR_ALL : basis);
     }
 
     /** Returns the basis of a value that is written without a mark. It is negative, so that it equals no version. */
@@ -235,7 +239,9 @@ final class CacheStore {
     /** Returns whether the cluster has refused a value for its size. Later values of that size stay local. */
     private boolean isTooLarge(Throwable failure, Encoded value) {
         StoredJson json = value.json();
-        if (json != null && Futures.cause(failure) instanceof BadRequestException bad && bad.field().equals("value")) {
+        if (json != null
+                && Futures.cause(failure) instanceof BadRequestException bad
+                && bad.field().equals("value")) {
             values.refused(json);
             return true;
         }
@@ -269,7 +275,8 @@ final class CacheStore {
         Bytes stored = entryFor(key, value, newBasis());
         return ifServed(
                         () -> read.isPresent()
-                                ? entries.replaceIfVersionAsync(key.text(), read.get().version(), stored, AS_VALUE, options)
+                                ? entries.replaceIfVersionAsync(
+                                                key.text(), read.get().version(), stored, AS_VALUE, options)
                                         .thenApply(OptionalLong::isPresent)
                                 : entries.putIfAbsentAsync(key.text(), stored, AS_VALUE, options)
                                         .thenApply(Optional::isEmpty),
@@ -285,7 +292,8 @@ final class CacheStore {
     }
 
     private CompletableFuture<Boolean> recordAndRemove(@Nullable String key) {
-        return record(log -> log.recordEviction(entries.name(), key, options), 0L).thenCompose(recorded -> remove(key));
+        return record(log -> log.recordEviction(entries.name(), key, options), 0L)
+                .thenCompose(recorded -> remove(key));
     }
 
     private CompletableFuture<Boolean> remove(@Nullable String key) {
@@ -349,13 +357,15 @@ final class CacheStore {
      */
     CompletableFuture<Boolean> put(CacheKey key, Encoded value, Prepared prepared, boolean isDirect) {
         StoredJson json = value.json();
-        Supplier<CompletableFuture<Boolean>> otherwise = () -> isDirect && json != null && prepared.since() != Since.EVICTED
-                ? write(key, json.write(key.fields(), newBasis()))
-                : entries.removeAsync(key.text(), options);
+        Supplier<CompletableFuture<Boolean>> otherwise =
+                () -> isDirect && json != null && prepared.since() != Since.EVICTED
+                        ? write(key, json.write(key.fields(), newBasis()))
+                        : entries.removeAsync(key.text(), options);
         return change(
                 key.text(),
                 () -> recordWrite(key)
-                        .thenCompose(recorded -> prepared.since() == Since.UNCHANGED && prepared.miss().isPresent()
+                        .thenCompose(recorded -> prepared.since() == Since.UNCHANGED
+                                        && prepared.miss().isPresent()
                                 ? fill(prepared.miss().get(), value)
                                 : completedFuture(false))
                         .thenCompose(isWritten -> isWritten ? completedFuture(true) : otherwise.get()),

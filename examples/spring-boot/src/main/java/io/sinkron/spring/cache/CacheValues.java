@@ -87,7 +87,8 @@ final class CacheValues {
         this.configured = setup.type();
         this.areLocal = setup.areValuesLocal();
         this.maxBytes = new AtomicLong(setup.config().maxBytes() / 2);
-        this.decoded = new DecodedValues(setup.config().maxEntries(), setup.config().maxBytes());
+        this.decoded =
+                new DecodedValues(setup.config().maxEntries(), setup.config().maxBytes());
         this.codecs = codecs;
     }
 
@@ -174,7 +175,8 @@ final class CacheValues {
 
     private static String reason(Object value, Throwable unfit) {
         String reason = unfit.getClass() == IllegalArgumentException.class ? unfit.getMessage() : unfit.toString();
-        return value.getClass().getName() + ": " + String.valueOf(reason).lines().findFirst().orElse("");
+        return value.getClass().getName() + ": "
+                + String.valueOf(reason).lines().findFirst().orElse("");
     }
 
     private Encoded staysLocal(Object value, String reason, boolean isDirect) {
@@ -258,7 +260,8 @@ final class CacheValues {
             warn("has entries of a type that this instance doesn't know, or of another version of it", null);
             return null;
         } else if (other.equals(PLAIN_CONTAINER) || other.equals(TYPED_CONTAINER)) {
-            boolean fits = usual != null && isContainer(ResolvableType.forType(usual).toClass());
+            boolean fits =
+                    usual != null && isContainer(ResolvableType.forType(usual).toClass());
             return fits ? usual : other.equals(PLAIN_CONTAINER) ? other : null;
         }
         return expected.declared().isAssignableFrom(ResolvableType.forType(other)) ? other : null;

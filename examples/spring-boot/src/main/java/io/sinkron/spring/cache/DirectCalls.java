@@ -42,7 +42,8 @@ final class DirectCalls {
                 .walk(frames -> frames.limit(MAX_FRAMES)
                         .map(StackWalker.StackFrame::getClassName)
                         .takeWhile(name -> !name.startsWith("org.springframework.aop."))
-                        .noneMatch(name -> name.startsWith("org.springframework.cache.") && name.contains(".interceptor.")));
+                        .noneMatch(name ->
+                                name.startsWith("org.springframework.cache.") && name.contains(".interceptor.")));
     }
 
     /**

@@ -85,10 +85,11 @@ final class EvictionLog {
     }
 
     private CompletableFuture<Long> record(int hash, String value, PutOptions how, CallOptions options) {
-        return records.putAsync(String.valueOf(place(hash)), value, how, options).thenApply(version -> {
-            see(place(hash), version);
-            return version;
-        });
+        return records.putAsync(String.valueOf(place(hash)), value, how, options)
+                .thenApply(version -> {
+                    see(place(hash), version);
+                    return version;
+                });
     }
 
     /**
@@ -99,7 +100,8 @@ final class EvictionLog {
         int hash = hash(cache, null);
         return records.getAsync(String.valueOf(place(hash)), options).thenCompose(found -> {
             Since before = isNewer(hash, found, sinceNanos) ? Since.MAYBE_CHANGED : Since.UNCHANGED;
-            PutOptions ifUnchanged = PutOptions.DEFAULT.ifVersion(found.map(CacheEntry::version).orElse(0L));
+            PutOptions ifUnchanged =
+                    PutOptions.DEFAULT.ifVersion(found.map(CacheEntry::version).orElse(0L));
             return record(hash, String.valueOf(hash), ifUnchanged, options)
                     .thenApply(version -> new OwnClear(version, before))
                     .exceptionallyCompose(failure -> Futures.cause(failure) instanceof VersionMismatchException
@@ -111,10 +113,13 @@ final class EvictionLog {
 
     CompletableFuture<Since> since(String cache, String key, long sinceNanos, OwnClear own, CallOptions options) {
         int all = hash(cache, null);
-        Function<Integer, CompletableFuture<Since>> judge = hash -> records.getAsync(String.valueOf(place(hash)), options)
-                .thenApply(found -> place(hash) == place(all) && found.filter(it -> it.version() == own.version()).isPresent()
-                        ? own.before()
-                        : since(hash, found, sinceNanos));
+        Function<Integer, CompletableFuture<Since>> judge =
+                hash -> records.getAsync(String.valueOf(place(hash)), options)
+                        .thenApply(found -> place(hash) == place(all)
+                                        && found.filter(it -> it.version() == own.version())
+                                                .isPresent()
+                                ? own.before()
+                                : since(hash, found, sinceNanos));
         return judge.apply(hash(cache, key))
                 .thenCombine(judge.apply(all), (one, other) -> one.compareTo(other) > 0 ? one : other);
     }

@@ -2,7 +2,6 @@ package io.sinkron.spring.cache;
 
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
-import java.sql.Timestamp;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;

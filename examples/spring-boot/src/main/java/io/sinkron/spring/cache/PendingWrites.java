@@ -55,7 +55,8 @@ final class PendingWrites implements Transaction.Participant {
     private final Set<CacheKey> storableLoads = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<@Nullable Void> written = new CompletableFuture<>();
 
-    private record Put(CacheKey key, ValueType type, @Nullable Object value, boolean isDirect) {}
+    private record Put(
+            CacheKey key, ValueType type, @Nullable Object value, boolean isDirect) {}
 
     private record Load(CacheStore.Miss miss, ValueType type, Encoded encoded) {}
 
@@ -89,7 +90,8 @@ final class PendingWrites implements Transaction.Participant {
         Load load = loads.get(key);
         return load != null
                         && entry.isPresent()
-                        && LocalObjects.basis(entry.get()) == LocalObjects.basis(load.miss().entry())
+                        && LocalObjects.basis(entry.get())
+                                == LocalObjects.basis(load.miss().entry())
                         && load.type().equals(type)
                         && !load.encoded().isChanged()
                 ? new SimpleValueWrapper(load.encoded().value())
@@ -160,7 +162,9 @@ final class PendingWrites implements Transaction.Participant {
                 .map(Put::key)
                 .forEach(key -> steps.add(
                         () -> store.prepare(key, beganNanos, own).thenAccept(done -> preparedPuts.put(key, done))));
-        loads.entrySet().removeIf(load -> hides(load.getKey()) || load.getValue().encoded().isChanged());
+        loads.entrySet()
+                .removeIf(load ->
+                        hides(load.getKey()) || load.getValue().encoded().isChanged());
         for (CacheKey key : loads.keySet()) {
             steps.add(() -> store.since(key, beganNanos, own).thenAccept(since -> {
                 if (since == Since.UNCHANGED) {

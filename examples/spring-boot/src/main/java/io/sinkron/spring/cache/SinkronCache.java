@@ -54,7 +54,8 @@ final class SinkronCache implements Cache {
         this.async = null;
     }
 
-    private SinkronCache(SinkronCache of, @Nullable ValueType declared, boolean isLoad, boolean isDirect, @Nullable Async async) {
+    private SinkronCache(
+            SinkronCache of, @Nullable ValueType declared, boolean isLoad, boolean isDirect, @Nullable Async async) {
         this.store = of.store;
         this.syncLoads = of.syncLoads;
         this.counters = of.counters;
@@ -130,7 +131,8 @@ final class SinkronCache implements Cache {
         return found;
     }
 
-    private @Nullable ValueWrapper value(CacheKey key, Optional<CacheEntry<Bytes>> entry, @Nullable PendingWrites pending) {
+    private @Nullable ValueWrapper value(
+            CacheKey key, Optional<CacheEntry<Bytes>> entry, @Nullable PendingWrites pending) {
         ValueWrapper found = store.value(key, entry, type(), isDirect);
         return found == null && pending != null ? pending.ownLoad(key, entry, type()) : found;
     }
@@ -196,7 +198,8 @@ final class SinkronCache implements Cache {
             return cast(counted(found));
         }
         if (entry.isPresent() && CacheStore.isReadable(id, entry.get().value(), () -> true)) {
-            found = new SimpleValueWrapper(store.values().decodeAs(required, entry.get().value()));
+            found = new SimpleValueWrapper(
+                    store.values().decodeAs(required, entry.get().value()));
         } else if (found != null) {
             throw new IllegalStateException("The value in cache '" + getName() + "' is not a " + required);
         }
@@ -256,7 +259,9 @@ final class SinkronCache implements Cache {
         Supplier<CompletableFuture<T>> readOrLoad = () -> view.find(id)
                 .thenCompose(found -> counted(found) != null
                         ? CompletableFuture.<T>completedFuture(cast(found))
-                        : syncLoads.run(id, loader).thenCompose(value -> view.fill(value).thenApply(done -> value)));
+                        : syncLoads
+                                .run(id, loader)
+                                .thenCompose(value -> view.fill(value).thenApply(done -> value)));
         return store.readAsync(id.text()).thenCompose(entry -> {
             ValueWrapper found = view.value(id, entry, null);
             return found != null
@@ -319,7 +324,8 @@ final class SinkronCache implements Cache {
             if (found != null) {
                 return found;
             }
-            if (Futures.join(store.putIfUnchanged(id, entry, store.values().encode(type(), value, isDirect.getAsBoolean())))) {
+            if (Futures.join(
+                    store.putIfUnchanged(id, entry, store.values().encode(type(), value, isDirect.getAsBoolean())))) {
                 counters.puts().increment();
                 if (pending != null && pending.hides(id)) {
                     // The transaction's earlier eviction is repeated at its end, and would remove the value.
@@ -336,7 +342,8 @@ final class SinkronCache implements Cache {
         return found != null
                 ? found
                 : entry.map(CacheEntry::value)
-                        .filter(stored -> CacheStore.isForDirectReads(stored) && CacheStore.isReadable(key, stored, isDirect))
+                        .filter(stored ->
+                                CacheStore.isForDirectReads(stored) && CacheStore.isReadable(key, stored, isDirect))
                         .map(stored -> new SimpleValueWrapper(store.values().decodeAs(Object.class, stored)))
                         .orElse(null);
     }
@@ -348,7 +355,8 @@ final class SinkronCache implements Cache {
 
     @Override
     public boolean evictIfPresent(Object key) {
-        return await(remove(CacheKey.of(key).text()), (errors, failure) -> errors.handleCacheEvictError(failure, this, key));
+        return await(
+                remove(CacheKey.of(key).text()), (errors, failure) -> errors.handleCacheEvictError(failure, this, key));
     }
 
     @Override

@@ -71,7 +71,8 @@ record StoredJson(Bytes json, OptionalInt fingerprint, List<Integer> kinds) {
         int start = hasHeader(stored) ? HEADER_DIGITS : 0;
         int end = Math.max(start, endOfJson(stored));
         if (stored.size() - end < FINGERPRINT_DIGITS) {
-            return new StoredJson(Bytes.slice(stored.array(), start, stored.size() - start), OptionalInt.empty(), List.of());
+            return new StoredJson(
+                    Bytes.slice(stored.array(), start, stored.size() - start), OptionalInt.empty(), List.of());
         }
         List<Integer> kinds = new ArrayList<>();
         for (int at = end + FINGERPRINT_DIGITS; at + KIND_DIGITS <= stored.size(); at += KIND_DIGITS) {

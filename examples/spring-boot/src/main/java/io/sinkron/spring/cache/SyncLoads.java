@@ -83,7 +83,9 @@ final class SyncLoads {
         CompletableFuture<@Nullable Void> mine = new CompletableFuture<>();
         CompletableFuture<@Nullable Void> other = loadingHere.putIfAbsent(key, mine);
         if (other != null) {
-            other.copy().completeOnTimeout(null, maxWait.toNanos(), TimeUnit.NANOSECONDS).join();
+            other.copy()
+                    .completeOnTimeout(null, maxWait.toNanos(), TimeUnit.NANOSECONDS)
+                    .join();
             Cache.ValueWrapper found = read.get();
             return found != null ? found : underLock(key, null, beganNanos, readOrLoad);
         }

@@ -60,7 +60,9 @@ final class ValueFields {
     }
 
     static boolean isProxy(Class<?> type) {
-        return type.isSynthetic() || type.getName().contains("$$") || type.getName().contains("$HibernateProxy");
+        return type.isSynthetic()
+                || type.getName().contains("$$")
+                || type.getName().contains("$HibernateProxy");
     }
 
     /** Looks for an annotation of Jackson by its name, because the application may lack Jackson. */
