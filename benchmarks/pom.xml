@@ -267,6 +267,11 @@
           <artifactId>spring-tx</artifactId>
           <version>${spring.version}</version>
         </dependency>
+        <!-- For the starter's shared values. -->
+        <dependency>
+          <groupId>com.fasterxml.jackson.core</groupId>
+          <artifactId>jackson-databind</artifactId>
+        </dependency>
       </dependencies>
       <build>
         <plugins>
