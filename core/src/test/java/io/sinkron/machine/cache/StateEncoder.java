@@ -197,6 +197,8 @@ final class StateEncoder {
             bytes(5, text.getBytes(StandardCharsets.UTF_8));
         } else if (value instanceof Bytes bytes) {
             bytes(6, bytes.array());
+        } else if (value instanceof long[] numbers) {
+            collection(Arrays.stream(numbers).boxed().toList());
         } else if (value instanceof NodeId node) {
             bytes(7, names.getOrDefault(node, node).value().getBytes(StandardCharsets.UTF_8));
         } else if (value instanceof View view) {
