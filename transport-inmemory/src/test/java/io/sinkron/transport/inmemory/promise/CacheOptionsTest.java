@@ -9,9 +9,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -33,15 +31,9 @@ class CacheOptionsTest {
     @Test
     @Tag("slow")
     void everySeedKeepsThePromisesAndTheCosts() {
-        Map<Long, String> failures = new TreeMap<>();
-        for (long seed = Effort.firstSeed(); seed < Effort.firstSeed() + SEEDS && failures.size() < 10; seed++) {
-            try {
-                ManyUsers.run(seed);
-            } catch (AssertionError failed) {
-                failures.put(seed, failed.getMessage() + "\n");
-            }
-        }
-        assertEquals(Map.of(), failures);
+        LongStream.range(Effort.firstSeed(), Effort.firstSeed() + SEEDS)
+                .parallel()
+                .forEach(ManyUsers::run);
     }
 
     @Test
