@@ -1,0 +1,115 @@
+package io.sinkron.examples.orders;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sinkron.Codec;
+import io.sinkron.Sinkron;
+import io.sinkron.cache.CacheConfig;
+import io.sinkron.cache.CoherentCache;
+import io.sinkron.lock.Schedule;
+import io.sinkron.queue.ConsumerOptions;
+import io.sinkron.queue.Delivery;
+import io.sinkron.queue.MessageQueue;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes an invoice for each order of a queue, and a report on a schedule. Run as many copies as you like; a folder
+ * that they share stands for their database. {@code docs/production.md} explains each part.
+ *
+ * <pre>
+ * java -cp sinkron.jar io.sinkron.examples.orders.OrderService 127.0.0.1:7401 shop-data PT1H
+ * </pre>
+ */
+@NullMarked
+public final class OrderService {
+    private static final ObjectMapper JSON =
+            new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+
+    /** The field {@code currency} was added later, so messages of older senders lack it. */
+    record Order(String customer, long cents, @Nullable String currency) {
+        Order {
+            currency = currency == null ? "EUR" : currency;
+        }
+    }
+
+    private final Path folder;
+    private final CoherentCache<String, Order> latestOrders;
+
+    private OrderService(Sinkron node, Path folder) throws IOException {
+        this.folder = folder;
+        Files.createDirectories(folder.resolve("invoices"));
+        latestOrders = node.cache(CacheConfig.builder("latest-orders", Codec.utf8(), json("order", Order.class))
+                .maxStoredBytes(16 << 20)
+                .timeToLive(Duration.ofDays(1))
+                .build());
+    }
+
+    private static <T> Codec<T> json(String id, Class<T> type) {
+        return Codec.of(id, JSON::writeValueAsBytes, bytes -> JSON.readValue(bytes, type));
+    }
+
+    /** Takes the members' addresses, the shared folder, and the time between two reports. */
+    public static void main(String[] args) throws IOException {
+        if (args.length != 3) {
+            System.err.println("Usage: OrderService HOST:PORT,... FOLDER REPORT_PERIOD (such as PT1H)");
+            System.exit(2);
+        }
+        Duration reportPeriod = Duration.parse(args[2]);
+        Sinkron node = Sinkron.client()
+                .servers(args[0])
+                .lockTimeToLive(Duration.ofSeconds(10))
+                .start();
+        Runtime.getRuntime().addShutdownHook(new Thread(node::close));
+        node.awaitReady(Duration.ofMinutes(1));
+        OrderService service = new OrderService(node, Path.of(args[1]));
+
+        MessageQueue<Order> orders = node.queue("orders", json("order", Order.class));
+        orders.reconfigure(settings -> settings.maxDeliveries(5).deadLetterQueue("orders-failed"));
+        orders.reconfigure(settings -> settings.maxBytes(64 << 20));
+        node.queue("orders-failed", Codec.bytes()).reconfigure(settings -> settings.maxBytes(16 << 20));
+        orders.subscribe(service::invoice, ConsumerOptions.defaults().concurrency(4));
+
+        node.locks().schedule("report", Schedule.every(reportPeriod), (due, lock) -> service.report(due));
+
+        try {
+            node.whenStopped().join();
+        } catch (CompletionException stopped) {
+            System.err.println("The node has stopped by itself: " + stopped.getCause());
+            System.exit(1);
+        }
+    }
+
+    private void invoice(Delivery<Order> delivery) throws IOException, InterruptedException {
+        Order order = delivery.value();
+        if (order.customer() == null || order.cents() <= 0) {
+            delivery.reject("an order needs a customer and an amount");
+            return;
+        }
+        System.out.println("invoicing " + delivery.id());
+        Thread.sleep(300); // stands for the call of a payment service
+        // The message's id names the file, so a second delivery writes no second invoice.
+        write(folder.resolve("invoices").resolve(delivery.id()), order.cents() + " " + order.currency());
+        latestOrders.put(order.customer(), order);
+    }
+
+    private void report(Instant due) throws IOException {
+        try (Stream<Path> invoices = Files.list(folder.resolve("invoices"))) {
+            System.out.println("report for " + due + ": " + invoices.count() + " invoices");
+        }
+    }
+
+    /** Writes all of the text or nothing, also if the process is killed. */
+    private void write(Path file, String text) throws IOException {
+        Path draft = Files.writeString(Files.createTempFile(folder, "draft", null), text);
+        Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+    }
+}
