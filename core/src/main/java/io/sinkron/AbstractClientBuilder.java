@@ -16,12 +16,16 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of a client; {@link Sinkron#client} returns their builder. A client needs {@link #servers} and a
- * {@link #transport}. An option that is not set has its default. Not thread-safe.
+ * The options of a client; {@link Sinkron#client} returns their builder. A client needs {@link #servers}.
+ * An option that is not set has its default. Not thread-safe.
+ *
+ * <p>Internal: applications name {@link Sinkron.ClientBuilder}, whose page shows these options.
  *
  * @param <B> the builder, which each option returns
+ * @hidden
  */
 @NullMarked
+@SuppressWarnings("InvalidBlockTag") // Javadoc allows @hidden on a class, and the linter does not know it.
 public abstract class AbstractClientBuilder<B> {
     private static final int MAX_SERVERS = 64;
 
@@ -47,12 +51,12 @@ public abstract class AbstractClientBuilder<B> {
      * Names where members listen. One that is up is enough: the client learns the others from it. Required.
      *
      * <pre>{@code
-     * builder.servers("10.0.0.1:7400,10.0.0.2:7400,10.0.0.3:7400");
-     * builder.servers("sinkron.shop.svc:7400");      // a DNS name for all members
+     * builder.servers("10.0.0.1:7401,10.0.0.2:7401,10.0.0.3:7401");
+     * builder.servers("sinkron.shop.svc:7401");      // a DNS name for all members
      * }</pre>
      *
      * @param addresses 1 to 64 of the form {@code host:port}, separately or with commas. The text of
-     *     {@link Sinkron.Builder#members} will do as well
+     *     {@link Sinkron.Builder#members(String)} will do as well
      * @return this builder
      * @throws IllegalArgumentException if there is none, or one is empty
      */
@@ -104,7 +108,8 @@ public abstract class AbstractClientBuilder<B> {
     }
 
     /**
-     * Sets the transport that connects to the members. It listens at no address. Required.
+     * Sets the transport that connects to the members. It listens at no address. The default is
+     * {@code NettyTransport.create()}, which has no TLS, and needs {@code sinkron-transport-netty}.
      *
      * @param carrier owned and closed by the client
      * @return this builder

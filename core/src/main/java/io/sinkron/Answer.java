@@ -4,6 +4,10 @@ import io.sinkron.common.HeapSize;
 
 /**
  * An answer of the cluster to a call: a result, or a {@link Refusal}. Immutable.
+ *
+ * <p>Internal: applications meet only {@link Refusal}, inside a {@link SinkronException}.
+ *
+ * @hidden
  */
 public interface Answer {
     /**

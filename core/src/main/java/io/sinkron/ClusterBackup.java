@@ -82,12 +82,12 @@ public final class ClusterBackup {
      * makes the others voters when all of them have caught up.
      *
      * <pre>{@code
-     * ClusterBackup.restore(directory, "n1", Map.of("n1", "10.0.0.1:7400", "n2", "10.0.0.2:7400", "n3", "10.0.0.3:7400"));
+     * ClusterBackup.restore(directory, "n1", Map.of("n1", "10.0.0.1:7401", "n2", "10.0.0.2:7401", "n3", "10.0.0.3:7401"));
      * }</pre>
      *
      * @param directory the backup; copy it first to keep it
      * @param node the name of the node that gets the directory
-     * @param peers the names and addresses of all voters, as for {@link Sinkron.Builder#peers}; empty for the node alone
+     * @param peers the names and addresses of all voters, as for {@link Sinkron.Builder#members(Map)}; empty for the node alone
      * @return the node's name, and where its log ends
      * @throws IOException if the directory holds no backup, is damaged or is in use
      * @throws IllegalArgumentException if a name is invalid, the peers lack the node, or there are more than 7

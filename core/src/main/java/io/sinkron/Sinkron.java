@@ -79,7 +79,6 @@ import org.slf4j.LoggerFactory;
  * try (Sinkron node = Sinkron.builder()
  *         .node("n1")
  *         .members("n1=10.0.0.1:7401,n2=10.0.0.2:7401,n3=10.0.0.3:7401")
- *         .transport(NettyTransport.create())
  *         .dataDirectory(Path.of("data/n1"))
  *         .start()) {
  *     node.awaitReady(Duration.ofMinutes(1));
@@ -154,7 +153,7 @@ public final class Sinkron implements AutoCloseable {
      * sessions, its locks and its places in their lines stay.
      *
      * <pre>{@code
-     * try (Sinkron client = Sinkron.client().servers("sinkron.shop.svc:7401").transport(NettyTransport.create()).start()) {
+     * try (Sinkron client = Sinkron.client().servers("sinkron.shop.svc:7401").start()) {
      *     client.awaitReady(Duration.ofMinutes(1));
      *     client.queue("mails", Codec.utf8()).send("hello");
      * }
@@ -223,9 +222,11 @@ public final class Sinkron implements AutoCloseable {
 
     /**
      * {@return the copies of cache entries that this node keeps, of all caches, for diagnosis} Takes time linear in their number.
+     * Internal: the server's dashboard shows them.
      *
      * @param after the {@link CacheLine#id} behind which the list begins; empty for the first ones
      * @param limit the most lines, 1 to 10 000
+     * @hidden
      */
     public List<CacheLine> cacheLines(Bytes after, int limit) {
         return lines.list(after, limit);
@@ -539,28 +540,53 @@ public final class Sinkron implements AutoCloseable {
         }
 
         /**
-         * Names the nodes that found the cluster, this one among them, the same on all. Default: this node alone. Once the cluster exists, its log has the members, and these names only help
-         * to find them.
+         * Names the nodes that found the cluster, for a transport that needs no addresses or has its own. Otherwise as
+         * {@link #members(String)}.
          *
          * @param ids one to seven names
          * @return this builder
          */
-        public Builder peers(Collection<String> ids) {
+        public Builder members(Collection<String> ids) {
             SortedMap<String, String> addresses = new TreeMap<>();
             ids.forEach(id -> addresses.put(id, ""));
-            return peers(addresses);
+            return members(addresses);
         }
 
         /**
-         * Names the nodes that found the cluster, this one among them, with their addresses. Use the same text on all nodes. Once the cluster exists, its log has the members, and this text only
-         * helps to find them.
+         * Names the nodes that found the cluster.
+         *
+         * @param ids one to seven names
+         * @return this builder
+         * @deprecated use {@link #members(Collection)}, which does the same
+         */
+        @Deprecated(since = "0.4.0")
+        public Builder peers(Collection<String> ids) {
+            return members(ids);
+        }
+
+        /**
+         * Names the nodes that found the cluster, with their addresses.
+         *
+         * @param addresses each node's name with its {@code host:port}
+         * @return this builder
+         * @deprecated use {@link #members(Map)}, which does the same
+         */
+        @Deprecated(since = "0.4.0")
+        public Builder peers(Map<String, String> addresses) {
+            return members(addresses);
+        }
+
+        /**
+         * Names the nodes that found the cluster, this one among them, with their addresses. Use the same text on all
+         * nodes. Once the cluster exists, its log has the members, and this text only helps to find them. Default: this
+         * node alone.
          *
          * @param members such as {@code n1=10.0.0.1:7401,n2=10.0.0.2:7401,n3=10.0.0.3:7401}; one to seven
          * @return this builder
          * @throws IllegalArgumentException if the text isn't of this form, or names a node twice
          */
         public Builder members(String members) {
-            return peers(addresses(members));
+            return members(addresses(members));
         }
 
         private static Map<String, String> addresses(String members) {
@@ -580,12 +606,12 @@ public final class Sinkron implements AutoCloseable {
         }
 
         /**
-         * {@link #peers(Collection)} with the addresses by which nodes that join later reach the founders.
+         * {@link #members(String)} with a map in place of the text.
          *
          * @param addresses each node's name with its {@code host:port}
          * @return this builder
          */
-        public Builder peers(Map<String, String> addresses) {
+        public Builder members(Map<String, String> addresses) {
             peers = new TreeMap<>();
             addresses.forEach((id, at) -> Arguments.text("the address of " + id, at));
             addresses.forEach((id, at) -> peers.put(NodeId.of(id), at));
@@ -600,7 +626,7 @@ public final class Sinkron implements AutoCloseable {
          * @return this builder
          */
         public Builder join(Collection<String> members) {
-            peers(members);
+            members(members);
             isJoining = true;
             return this;
         }
@@ -612,13 +638,12 @@ public final class Sinkron implements AutoCloseable {
          * Sinkron n4 = Sinkron.builder()
          *         .node("n4")
          *         .join("n1=10.0.0.1:7401,n2=10.0.0.2:7401,n3=10.0.0.3:7401,n4=10.0.0.4:7401")
-         *         .transport(NettyTransport.create())
          *         .dataDirectory(Path.of("data/n4"))
          *         .start();
          * n1.cluster().addVoter("n4", "10.0.0.4:7401");     // at any member
          * }</pre>
          *
-         * @param members the present members and this node, in the form of {@link #members}. A transport with an
+         * @param members the present members and this node, in the form of {@link #members(String)}. A transport with an
          *     address
          *     of its own doesn't need this node's
          * @return this builder
@@ -631,7 +656,7 @@ public final class Sinkron implements AutoCloseable {
         }
 
         /**
-         * Starts a {@linkplain Sinkron#client client} if {@link #members} doesn't name this node. So all pods of an
+         * Starts a {@linkplain Sinkron#client client} if {@link #members(String)} doesn't name this node. So all pods of an
          * autoscaled StatefulSet have one configuration, and scaling never touches the majority. The client connects to
          * those members. It ignores the log, the stores, and the options that only members have.
          *
@@ -651,7 +676,7 @@ public final class Sinkron implements AutoCloseable {
         }
 
         /**
-         * Sets the transport that carries messages to the other nodes. If {@link #members} or {@link #join(String)} names
+         * Sets the transport that carries messages to the other nodes. If {@link #members(String)} or {@link #join(String)} names
          * other nodes with their addresses, the default is {@code NettyTransport.create()}, which has no TLS. That needs
          * {@code sinkron-transport-netty} on the class path, or among the modules that yours requires.
          *

@@ -252,15 +252,21 @@ public final class CacheConfig<K, V> {
         return timeout;
     }
 
-    /** {@return the part that all nodes must have alike} */
+    /**
+     * {@return the part that all nodes must have alike} Internal.
+     *
+     * @hidden
+     */
     public String format() {
         return "keys=" + keys.id() + " values=" + values.id();
     }
 
     /**
      * {@return the codecs and options that another configuration sets and that differ here, with this configuration's values; empty if both may share a cache}
+     * Internal.
      *
      * @param other another configuration of the same cache
+     * @hidden
      */
     public SortedMap<String, Object> differencesFrom(CacheConfig<?, ?> other) {
         SortedMap<String, Object> differences = new TreeMap<>();
@@ -277,9 +283,10 @@ public final class CacheConfig<K, V> {
     }
 
     /**
-     * {@return the same options as {@code names} has}
+     * {@return the same options as {@code names} has} Internal.
      *
      * @param names names of options
+     * @hidden
      */
     public SortedMap<String, Object> only(Iterable<String> names) {
         SortedMap<String, Object> options = new TreeMap<>();
@@ -375,6 +382,11 @@ public final class CacheConfig<K, V> {
          *
          * <p>Entries that members or clients read stay longer than others. An entry that alone exceeds the bound is
          * evicted as it is written: the write succeeds, the key is absent afterwards, and all other entries stay.
+         *
+         * <p>The entries that were written longest ago go first. An entry that was read since its last turn goes to the
+         * end of that order instead. A client reports its reads about twice a second, and a member that restarts knows
+         * the order only roughly. A burst of writes may exceed the bound for a moment, by about a quarter or by 1 MiB.
+         * Writes that outrun eviction wait for it. Clients of release 0.2.0 can't use a cache with a bound.
          *
          * <p>The cluster keeps the bound until a node opens the cache with another one, or the cache is destroyed. A
          * node that doesn't set this option leaves it as it is.

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  *
  * <pre>{@code
  * node.cluster().members().forEach(member -> System.out.println(member.id() + " " + member.address()));
- * node.cluster().replace("n3", "n4", "10.0.0.4:7400");     // n4 was started with join(…)
+ * node.cluster().replace("n3", "n4", "10.0.0.4:7401");     // n4 was started with join(…)
  * }</pre>
  *
  * <p><b>Any member accepts a change.</b> One change is in progress at a time. A new voter catches up with the log
@@ -252,7 +252,11 @@ public interface ClusterService {
     /** {@return what this node knows of itself and the cluster, a moment old at most} */
     NodeStatus status();
 
-    /** {@return the ring of the active view, which maps queues and keys to their owners} */
+    /**
+     * {@return the ring of the active view, which maps queues and keys to their owners} Internal.
+     *
+     * @hidden
+     */
     Ring ring();
 
     /** {@return whether this node can serve: it belongs to the cluster, knows a leader, has a valid lease, and its stores answered last time} For readiness probes. */

@@ -23,6 +23,8 @@ import java.util.stream.Stream;
  * <p>While {@code outgoing} isn't empty the configuration is <em>joint</em>: whatever needs a majority needs one of {@code voters} and one of
  * {@code outgoing}.
  *
+ * <p>Internal: Raft works with this type. Applications read {@link ClusterService#members}.
+ *
  * @param voters the members that vote
  * @param outgoing the members that voted before, in a joint configuration; else empty
  * @param learners the members that get the log without voting; in a joint configuration, and before it, a voter among them is to be one of them afterwards
@@ -31,6 +33,7 @@ import java.util.stream.Stream;
  * @param cluster the cluster's random id, from its founding on; 0 before it is founded
  * @param settings the settings of the founding, encoded by the replicated machine. The same in every later configuration
  * @param timeouts the election timeouts, which the leader can change in two steps
+ * @hidden
  */
 public record Configuration(
         List<Server> voters,
@@ -52,7 +55,11 @@ public record Configuration(
 
     private static final long FOUNDERS = 0xffff_ffffL;
 
-    /** The result of an election so far. */
+    /**
+     * The result of an election so far.
+     *
+     * @hidden
+     */
     public enum Outcome {
         /** Either may still happen. */
         PENDING,

@@ -13,9 +13,12 @@ import io.sinkron.common.Limits;
  *   <li>a shorter timeout is promised once the first step is committed; a longer one is counted on once every voter has the first step on its disk.
  * </ol>
  *
+ * <p>Internal: Raft works with this type. Applications read {@link Settings}.
+ *
  * @param promisedMillis how long a voter that has heard a leader refuses to vote for another candidate, and the shortest silence after which it looks for a new leader
  * @param countedMillis how long a leader counts on that promise, at most {@code promisedMillis}
  * @param maxMillis the longest silence after which a voter looks for a new leader, above {@code promisedMillis}
+ * @hidden
  */
 public record ElectionTimeouts(long promisedMillis, long countedMillis, long maxMillis) {
 

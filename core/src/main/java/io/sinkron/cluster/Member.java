@@ -12,6 +12,8 @@ import java.util.TreeMap;
 /**
  * A live node of a view.
  *
+ * <p>Internal: the nodes share their work with this type. Applications read {@link ClusterService#members}.
+ *
  * @param id its name
  * @param incarnation which start of it
  * @param weight its share of the ring relative to the others, 0 to 100. A member of weight 0 owns no queue and is the home of no line: it is about to
@@ -19,6 +21,7 @@ import java.util.TreeMap;
  * @param metadata the metadata that its application set, see {@link ClusterMember#metadata}; its {@link #release}; and
  *     its {@link #clockGapMillis}
  * @param level the highest feature level that its release knows, at least 1
+ * @hidden
  */
 public record Member(NodeId id, long incarnation, int weight, Map<String, String> metadata, int level) {
     /** The greatest weight. */

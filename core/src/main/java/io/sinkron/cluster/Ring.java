@@ -23,6 +23,10 @@ import java.util.TreeMap;
  * at its own points only.
  *
  * <p>Immutable and thread-safe. Building takes O(p log p) for p points, a look-up O(log p).
+ *
+ * <p>Internal: the nodes share their work with this type. Applications read {@link ClusterService#members}.
+ *
+ * @hidden
  */
 public final class Ring {
     /** Points of a member per unit of its weight. */

@@ -9,9 +9,12 @@ import java.util.Objects;
  * A member of a Raft group: a node with one of its disks. A node that lost its disk and began a new one has forgotten its promises, so it is
  * another server under the same name; its votes and acknowledgements never count for the lost one. Immutable, ordered by name.
  *
+ * <p>Internal: Raft works with this type. Applications read {@link ClusterService#members}.
+ *
  * @param id the node
  * @param identity {@link io.sinkron.spi.HardState#identity} of its disk. That of a founder's is negative, and a later one's is the incarnation in which the disk was first written to, so a later disk of a
  *     node has a greater one. {@link #FOUNDER} for a founder whose disk the group doesn't know yet, {@link #UNKNOWN} for a node that has been added but not heard of yet
+ * @hidden
  */
 public record Server(NodeId id, long identity) implements Comparable<Server> {
     /** Stands for whichever disk a founder has, in a group that is about to be founded. */

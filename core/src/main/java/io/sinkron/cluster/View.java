@@ -8,8 +8,11 @@ import java.util.Optional;
 /**
  * The live nodes of the cluster, agreed on through the log. Immutable.
  *
+ * <p>Internal: the nodes share their work with this type. Applications read {@link ClusterService#members}.
+ *
  * @param epoch grows by one with every change; 0 is the empty view before the first
  * @param members in order of their ids
+ * @hidden
  */
 public record View(long epoch, List<Member> members) {
     /** Before the first view. */

@@ -19,6 +19,10 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>Every call ends by its timeout, and fails with a {@link SinkronException}: with {@link SessionExpiredException} if the session that it names is over. With an idempotency key in the options, a repeated
  * call has one effect while its session lives. Thread-safe.
+ *
+ * <p>Internal: Sinkron's server is built on it.
+ *
+ * @hidden
  */
 public interface ClientSessions {
     /**
@@ -132,6 +136,7 @@ public interface ClientSessions {
      *
      * @param id names the session; enough to use its locks, so keep it secret
      * @param timeToLive how long it lives after its last sign of life
+     * @hidden
      */
     record ClientSession(String id, Duration timeToLive) {}
 
@@ -143,6 +148,7 @@ public interface ClientSessions {
      * @param mode how it is held
      * @param token the fencing token: greater than that of every earlier holder
      * @param holds how often the owner has taken the lock and not given it back, from 1
+     * @hidden
      */
     record LockGrant(LockOwner owner, String lock, LockMode mode, long token, int holds) {}
 }

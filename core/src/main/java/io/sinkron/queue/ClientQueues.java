@@ -17,6 +17,10 @@ import java.util.concurrent.CompletableFuture;
  * and receive for themselves use a {@link MessageQueue}.
  *
  * <p>Every call ends by its timeout, and fails with a {@link SinkronException}. A call whose answer is lost is repeated until then, and has one effect. Thread-safe.
+ *
+ * <p>Internal: Sinkron's server is built on it.
+ *
+ * @hidden
  */
 public interface ClientQueues {
     /**
@@ -138,6 +142,7 @@ public interface ClientQueues {
      *
      * @param id the message's id
      * @param isDuplicate whether it was there before, by its deduplication id
+     * @hidden
      */
     record Stored(String id, boolean isDuplicate) {}
 
@@ -146,6 +151,7 @@ public interface ClientQueues {
      *
      * @param count how many deliveries were settled
      * @param stale the receipts that name no open delivery: it has timed out, or was settled before
+     * @hidden
      */
     record Settled(int count, List<String> stale) {
         /**
@@ -172,6 +178,7 @@ public interface ClientQueues {
      * @param failures how many of the deliveries before have failed
      * @param sentAtMillis when it was sent, in milliseconds since 1970 by the clock of the cluster or of the external store
      * @param visibleUntilMillis when this delivery ends by itself; for a delayed message, when it is due; otherwise 0
+     * @hidden
      */
     record ClientMessage(
             String id,

@@ -27,7 +27,11 @@ import java.util.concurrent.CompletableFuture;
  * repeated, and may fail with {@link IndeterminateException} before that.
  */
 public interface QueueService {
-    /** {@return the queues of others, for a process that serves clients of its own} */
+    /**
+     * {@return the queues of the server's HTTP clients} Internal.
+     *
+     * @hidden
+     */
     ClientQueues clientQueues();
 
     /**

@@ -54,7 +54,12 @@ public record QueueSettings(
 
     private static final long DAY_MILLIS = 86_400_000;
 
-    /** The settings of a queue that was never configured. */
+    /**
+     * The settings of a queue that was never configured.
+     *
+     * @deprecated use {@link #defaults()}, which returns the same
+     */
+    @Deprecated(since = "0.4.0")
     public static final QueueSettings DEFAULT = new QueueSettings(30_000, 16, Optional.empty(), 0, 0);
 
     /**

@@ -288,7 +288,7 @@ public final class QueueOpWire {
         if (settings.maxBytes() > 0 && out.knows(FeatureLevel.V3)) {
             out.varint(HAS_MAX_BYTES).varint(settings.maxBytes());
         }
-        if (settings.deduplicationWindowMillis() != QueueSettings.DEFAULT.deduplicationWindowMillis()) {
+        if (settings.deduplicationWindowMillis() != QueueSettings.defaults().deduplicationWindowMillis()) {
             out.varint(HAS_WINDOW).varint(settings.deduplicationWindowMillis());
         }
         out.varint(settings.visibilityTimeoutMillis()).varint(settings.maxDeliveries());
@@ -303,11 +303,11 @@ public final class QueueOpWire {
             maxBytes = in.varint("max bytes", 1, QueueSettings.MAX_BYTES);
             visibility = natural(in, "visibility");
         }
-        long window = QueueSettings.DEFAULT.deduplicationWindowMillis();
+        long window = QueueSettings.defaults().deduplicationWindowMillis();
         if (visibility == HAS_WINDOW) {
             window = natural(in, "deduplication window");
             visibility = natural(in, "visibility");
-            if (window == QueueSettings.DEFAULT.deduplicationWindowMillis()) {
+            if (window == QueueSettings.defaults().deduplicationWindowMillis()) {
                 throw in.malformed("the default deduplication window is written out");
             }
         }

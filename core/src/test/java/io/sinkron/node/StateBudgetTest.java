@@ -114,7 +114,7 @@ class StateBudgetTest {
                 "the log refuses a request that may be a repetition");
         assertEquals(
                 new Refusal.StateFull(SMALLEST),
-                operate(group, N2, "another", new QueueOp.Configure(QueueSettings.DEFAULT)));
+                operate(group, N2, "another", new QueueOp.Configure(QueueSettings.defaults())));
 
         int drained = 0;
         for (Answer answer = take(group);

@@ -112,7 +112,7 @@ class QueueWireProperties {
                             "q",
                             NodeId.of("n1"),
                             4,
-                            new QueueAnswer.Counted(1, 2, 3, 4, 5, 6, 7, 8, true, QueueSettings.DEFAULT)))) {
+                            new QueueAnswer.Counted(1, 2, 3, 4, 5, 6, 7, 8, true, QueueSettings.defaults())))) {
                 replies.add(new QueueMessage.Answered(200, answer));
             }
             replies.add(new QueueMessage.NotOwner(300, 12, true));

@@ -36,7 +36,7 @@ final class Deliveries {
 
     private final QueueContents contents;
     private final MovingMessages moving;
-    private QueueSettings settings = QueueSettings.DEFAULT;
+    private QueueSettings settings = QueueSettings.defaults();
 
     /** The dead-letter queue that was set last; empty for none. */
     private String deadLetterQueue = "";
@@ -103,7 +103,7 @@ final class Deliveries {
 
     /** Resets this to a queue that was never created; the caller resets the contents and moving. */
     void reset() {
-        settings = QueueSettings.DEFAULT;
+        settings = QueueSettings.defaults();
         deadLetterQueue = "";
         paused = false;
         dead = 0;

@@ -45,7 +45,7 @@ final class EnqueueMemory {
     private final DeduplicationIds moveIds;
     private final IdempotencyMemory<String, FirstAnswer> requests;
     private final IdempotencyMemory<Bytes, QueueAnswer.Enqueued> unsettled;
-    private long windowMillis = QueueSettings.DEFAULT.deduplicationWindowMillis();
+    private long windowMillis = QueueSettings.defaults().deduplicationWindowMillis();
     private boolean isHashing;
 
     /** @param image the walk of all queues */
@@ -206,7 +206,7 @@ final class EnqueueMemory {
         moveIds.clear();
         requests.clear();
         unsettled.clear();
-        windowMillis = QueueSettings.DEFAULT.deduplicationWindowMillis();
+        windowMillis = QueueSettings.defaults().deduplicationWindowMillis();
     }
 
     QueueSnapshot.Memory snapshot() {

@@ -37,7 +37,8 @@ public record NeededLevel(int level, String feature) {
                 return new NeededLevel(FeatureLevel.V4, "the creation of a dead-letter queue");
             } else if (settings.maxBytes() > 0) {
                 return new NeededLevel(FeatureLevel.V3, "maxBytes");
-            } else if (settings.deduplicationWindowMillis() != QueueSettings.DEFAULT.deduplicationWindowMillis()) {
+            } else if (settings.deduplicationWindowMillis()
+                    != QueueSettings.defaults().deduplicationWindowMillis()) {
                 return new NeededLevel(FeatureLevel.V2, "deduplicationWindow");
             }
         }

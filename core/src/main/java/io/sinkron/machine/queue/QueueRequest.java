@@ -7,7 +7,7 @@ import io.sinkron.spi.QueueOp;
 /** A client's request to a queue, at any node. Immutable. */
 public sealed interface QueueRequest {
     /** Creates a queue with the default settings, unless it exists. */
-    QueueRequest CREATE = new Operate(new QueueOp.Configure(QueueSettings.DEFAULT, true));
+    QueueRequest CREATE = new Operate(new QueueOp.Configure(QueueSettings.defaults(), true));
 
     /**
      * Whether the request certainly stores new messages and does nothing else. An enqueue with a client's key or dedup

@@ -27,7 +27,7 @@ public record ClientOptions(NodeId self, List<String> servers, int maxCommandByt
     public ClientOptions {
         servers = List.copyOf(servers);
         if (servers.isEmpty()) {
-            throw new IllegalArgumentException("a client needs the address of a member: servers(\"10.0.0.1:7400\")");
+            throw new IllegalArgumentException("a client needs the address of a member: servers(\"10.0.0.1:7401\")");
         }
     }
 

@@ -39,6 +39,6 @@ final class LostSettings {
     }
 
     private static boolean isDefault(Function<QueueSettings, Object> setting, QueueSettings settings) {
-        return setting.apply(settings).equals(setting.apply(QueueSettings.DEFAULT));
+        return setting.apply(settings).equals(setting.apply(QueueSettings.defaults()));
     }
 }

@@ -112,7 +112,7 @@ public final class Queues implements QueueService, ClientQueues {
 
     private static QueueSettings settingsIn(Answer description) {
         return description instanceof QueueAnswer.NoSuchQueue
-                ? QueueSettings.DEFAULT
+                ? QueueSettings.defaults()
                 : Refusals.expect(description, Description.class).counted().settings();
     }
 

@@ -230,7 +230,10 @@ class DeadLettersTest extends BrokerScenario {
 
     @Test
     void aDeadLetterThatCanNeverFitHoldsUpNoOther() {
-        cluster.await(other, "dlq", operate(new QueueOp.Configure(QueueSettings.DEFAULT.maxBytes(2_000))));
+        cluster.await(
+                other,
+                "dlq",
+                operate(new QueueOp.Configure(QueueSettings.defaults().maxBytes(2_000))));
         configure("jobs", 1, "dlq", 0);
         cluster.await(other, "jobs", enqueue("x".repeat(2_000), "small"));
         failAll("jobs");

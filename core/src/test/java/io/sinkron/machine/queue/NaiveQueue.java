@@ -55,7 +55,7 @@ final class NaiveQueue {
     final long epoch;
     List<Entry> entries = new ArrayList<>();
     boolean exists;
-    QueueSettings settings = QueueSettings.DEFAULT;
+    QueueSettings settings = QueueSettings.defaults();
     boolean paused;
     long sequence;
     long enqueued;
@@ -241,7 +241,7 @@ final class NaiveQueue {
             requests.clear();
             leavers.clear();
             graveyard = "";
-            settings = QueueSettings.DEFAULT;
+            settings = QueueSettings.defaults();
             paused = false;
             exists = false;
             sequence = 0;

@@ -45,7 +45,7 @@ public abstract class QueueStoreContract extends QueueStoreFixture {
     void everyOperationOfAnotherEpochIsRefusedAndDoesNothing() {
         enqueue("kept");
         List<QueueOp> operations = List.of(
-                new QueueOp.Configure(QueueSettings.DEFAULT),
+                new QueueOp.Configure(QueueSettings.defaults()),
                 new QueueOp.Enqueue(List.of(message("lost")), Optional.empty(), nonce()),
                 new QueueOp.Receive(1, 0, "", nonce()),
                 new QueueOp.ReturnConsumer("c"),

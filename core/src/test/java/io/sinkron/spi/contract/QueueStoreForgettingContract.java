@@ -145,6 +145,6 @@ public abstract class QueueStoreForgettingContract extends QueueStoreFixture {
         window(1_000);
         run(new QueueOp.Drop());
         enqueue("a");
-        assertEquals(QueueSettings.DEFAULT, stats().settings());
+        assertEquals(QueueSettings.defaults(), stats().settings());
     }
 }

@@ -525,7 +525,8 @@ public abstract class QueueStoreUpkeepContract extends QueueStoreFixture {
         assertEquals(settings, stats().settings());
         assertCounts(1, 0, 0);
         assertEquals(
-                new QueueAnswer.Configured(QueueSettings.DEFAULT), run(new QueueOp.Configure(QueueSettings.DEFAULT)));
+                new QueueAnswer.Configured(QueueSettings.defaults()),
+                run(new QueueOp.Configure(QueueSettings.defaults())));
     }
 
     @Test
@@ -684,7 +685,7 @@ public abstract class QueueStoreUpkeepContract extends QueueStoreFixture {
         QueueAnswer.Counted counted = stats();
         assertEquals(0, counted.dead());
         assertFalse(counted.paused());
-        assertEquals(QueueSettings.DEFAULT, counted.settings());
+        assertEquals(QueueSettings.defaults(), counted.settings());
         assertEquals(List.of("c"), received());
     }
 }

@@ -120,7 +120,7 @@ final class NodeStarter {
             for (String server : checked("servers", set.servers())) {
                 servers.put(UUID.randomUUID().toString(), address(server));
             }
-            builder.peers(servers).clientIfNotMember();
+            builder.members(servers).clientIfNotMember();
         } else if (hasMembers) {
             require(!name.isEmpty(), "node", "a member needs its name, such as ${HOSTNAME} in a StatefulSet");
             Property.set(

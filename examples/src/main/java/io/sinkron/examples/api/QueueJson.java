@@ -27,7 +27,7 @@ final class QueueJson {
 
     /** The settings in a body; what is left out has its default. */
     static QueueSettings settings(JsonObject body, String queue) {
-        QueueSettings defaults = QueueSettings.DEFAULT;
+        QueueSettings defaults = QueueSettings.defaults();
         long visibility = body.has("visibility_timeout_ms") ? visibility(body) : defaults.visibilityTimeoutMillis();
         int maxDeliveries =
                 Math.toIntExact(body.integer("max_deliveries", 0, Limits.MAX_DELIVERIES, defaults.maxDeliveries()));

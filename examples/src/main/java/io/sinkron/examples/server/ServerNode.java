@@ -146,7 +146,7 @@ public final class ServerNode implements AutoCloseable {
         if (member.joins()) {
             builder.join(addresses.keySet());
         } else {
-            builder.peers(addresses);
+            builder.members(addresses);
         }
         plugStores(builder, member);
         return builder;

@@ -73,7 +73,7 @@ final class TestCluster implements AutoCloseable {
         snapshotPieces.put(name, pieces);
         Sinkron.Builder builder = Sinkron.builder()
                 .node(name)
-                .peers(names)
+                .members(names)
                 .transport(new CountingTransport(platform.transport(id), pieces))
                 .logStore(platform.log(id));
         running.put(

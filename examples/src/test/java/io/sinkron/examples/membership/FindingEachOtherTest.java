@@ -191,7 +191,7 @@ class FindingEachOtherTest {
         Map<NodeId, String> addresses = new LinkedHashMap<>();
         peers.forEach((peer, address) -> addresses.put(NodeId.of(peer), address));
         Sinkron.Builder builder = Sinkron.builder().node(id).dataDirectory(directory.resolve(disk));
-        return (peers.containsKey(id) ? builder.peers(peers) : builder.join(peers.keySet()))
+        return (peers.containsKey(id) ? builder.members(peers) : builder.join(peers.keySet()))
                 .transport(new NettyTransport(NettyTransportOptions.ofTexts(bind, addresses)))
                 .start();
     }

@@ -35,7 +35,7 @@ final class MovingCluster implements AutoCloseable {
         Map<String, String> addresses = new TreeMap<>();
         founders.forEach(id -> addresses.put(id, address(id)));
         for (String id : founders) {
-            start(id, Sinkron.builder().peers(addresses), founders);
+            start(id, Sinkron.builder().members(addresses), founders);
         }
         for (Sinkron node : running.values()) {
             node.whenReady().toCompletableFuture().get(20, TimeUnit.SECONDS);

@@ -70,7 +70,7 @@ class RecoverAfterLossTest {
             founders.put(peer, address(peer));
         }
         Sinkron.Builder builder = Sinkron.builder().node(id).dataDirectory(root.resolve(directory));
-        Sinkron node = (isJoining ? builder.join(List.of("n1")) : builder.peers(founders))
+        Sinkron node = (isJoining ? builder.join(List.of("n1")) : builder.members(founders))
                 .transport(new NettyTransport(NettyTransportOptions.of("127.0.0.1", ports.get(id), peers)))
                 .start();
         running.put(id, node);

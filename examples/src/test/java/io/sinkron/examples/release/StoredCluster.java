@@ -67,7 +67,7 @@ final class StoredCluster implements AutoCloseable {
         for (String name : names) {
             Sinkron.Builder builder = Sinkron.builder()
                     .node(name)
-                    .peers(addresses)
+                    .members(addresses)
                     .transport(NettyTransport.create())
                     .dataDirectory(folder.resolve(name))
                     .logSegmentBytes(1 << 20);

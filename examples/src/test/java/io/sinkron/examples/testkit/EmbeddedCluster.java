@@ -36,7 +36,7 @@ public final class EmbeddedCluster implements AutoCloseable {
             members.add(Sinkron.builder()
                     .cluster(NAME)
                     .node(name)
-                    .peers(addresses)
+                    .members(addresses)
                     .transport(NettyTransport.create())
                     .volatileLog()
                     // Outlasts a pause of the tests' JVM.

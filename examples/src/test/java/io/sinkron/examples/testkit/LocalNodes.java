@@ -59,7 +59,7 @@ public final class LocalNodes implements AutoCloseable {
         Sinkron.Builder builder =
                 Sinkron.builder().node(id.value()).volatileLog().leaseDuration(LEASE);
         if (addresses.containsKey(id.value())) {
-            builder.peers(addresses);
+            builder.members(addresses);
         } else {
             builder.join(addresses.keySet());
         }

@@ -89,7 +89,7 @@ public final class TestCluster implements AutoCloseable {
                     name,
                     Sinkron.builder()
                             .node(name)
-                            .peers(names)
+                            .members(names)
                             .transport(network.transport(NodeId.of(name)))
                             .logStore(new FileLogStore(
                                     disks.get(name),

@@ -62,7 +62,7 @@ class ClientApiTest {
     private Sinkron pod(String name, Transport transport) throws IOException {
         return kept(Sinkron.builder()
                 .node(name)
-                .peers(List.of("n1"))
+                .members(List.of("n1"))
                 .clientIfNotMember()
                 .transport(transport)
                 .volatileLog()
@@ -94,7 +94,7 @@ class ClientApiTest {
     private Sinkron podOn(Path directory, String name) throws IOException {
         Sinkron pod = kept(Sinkron.builder()
                 .node(name)
-                .peers(List.of("n1"))
+                .members(List.of("n1"))
                 .clientIfNotMember()
                 .transport(network.transport(NodeId.of(name)))
                 .dataDirectory(directory)

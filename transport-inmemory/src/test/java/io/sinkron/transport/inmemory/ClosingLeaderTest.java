@@ -31,7 +31,7 @@ class ClosingLeaderTest {
             for (String id : List.of("n1", "n2", "n3")) {
                 nodes.add(Sinkron.builder()
                         .node(id)
-                        .peers(List.of("n1", "n2", "n3"))
+                        .members(List.of("n1", "n2", "n3"))
                         .transport(network.transport(NodeId.of(id)))
                         .volatileLog()
                         .electionTimeout(ELECTION_TIMEOUT)

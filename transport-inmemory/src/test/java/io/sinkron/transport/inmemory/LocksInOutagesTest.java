@@ -42,7 +42,7 @@ class LocksInOutagesTest {
         for (String name : NAMES) {
             nodes.add(Sinkron.builder()
                     .node(name)
-                    .peers(NAMES)
+                    .members(NAMES)
                     .transport(network.transport(NodeId.of(name)))
                     .volatileLog()
                     .lockTimeToLive(timeToLive)

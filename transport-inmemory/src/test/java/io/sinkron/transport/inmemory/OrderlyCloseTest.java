@@ -78,7 +78,7 @@ class OrderlyCloseTest {
     private Sinkron start(int index, Executor callbacks) throws IOException {
         Sinkron.Builder builder = Sinkron.builder()
                 .node(NAMES.get(index))
-                .peers(NAMES)
+                .members(NAMES)
                 .transport(network.transport(NodeId.of(NAMES.get(index))))
                 .dataDirectory(directory.resolve(NAMES.get(index)))
                 .callbacks(callbacks);

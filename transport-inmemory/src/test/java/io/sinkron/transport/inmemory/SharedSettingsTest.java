@@ -35,7 +35,7 @@ class SharedSettingsTest {
         for (String name : NAMES) {
             nodes.add(Sinkron.builder()
                     .node(name)
-                    .peers(NAMES)
+                    .members(NAMES)
                     .transport(network.transport(NodeId.of(name)))
                     .volatileLog()
                     .lockLimits(LockLimits.of(1_000, 1_000, name.equals("n3") ? 10 : 1_000, 1_000, 1_000))

@@ -79,7 +79,7 @@ public final class NettyTransport implements Transport {
     private Sockets sockets;
 
     /**
-     * Creates a transport that takes all addresses from the node's {@link io.sinkron.Sinkron.Builder#members members}: it listens on this node's own address and connects to the others.
+     * Creates a transport that takes all addresses from the node's {@link io.sinkron.Sinkron.Builder#members(String) members}: it listens on this node's own address and connects to the others.
      * It serves a client as well. Holds no sockets until the node starts.
      *
      * @return the transport, to be given to the node's builder

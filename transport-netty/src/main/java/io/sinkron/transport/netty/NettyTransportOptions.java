@@ -127,7 +127,7 @@ public record NettyTransportOptions(
     }
 
     /**
-     * Returns options with addresses as texts such as {@code node-1.example:7400} or {@code [::1]:7400}, and
+     * Returns options with addresses as texts such as {@code node-1.example:7401} or {@code [::1]:7401}, and
      * every default.
      *
      * @param bind the local address and port to listen on
@@ -143,8 +143,8 @@ public record NettyTransportOptions(
     }
 
     /**
-     * Returns the unresolved address of a text such as {@code node-1.example:7400}, {@code 10.0.0.1:7400} or
-     * {@code [::1]:7400}.
+     * Returns the unresolved address of a text such as {@code node-1.example:7401}, {@code 10.0.0.1:7401} or
+     * {@code [::1]:7401}.
      *
      * @param text a host and a port
      * @return the address; the name is looked up when a connection is made

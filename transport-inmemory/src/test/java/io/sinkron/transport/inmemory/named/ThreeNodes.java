@@ -46,7 +46,7 @@ final class ThreeNodes implements AutoCloseable {
         for (String name : NAMES) {
             three.nodes.add(change.apply(Sinkron.builder())
                     .node(name)
-                    .peers(NAMES)
+                    .members(NAMES)
                     .electionTimeout(ELECTION_TIMEOUT)
                     .transport(three.network.transport(NodeId.of(name)))
                     .volatileLog()
