@@ -50,7 +50,11 @@ public record CallOptions(Duration timeout, Optional<String> idempotencyKey) {
     }
 
     /**
-     * {@return the same with an idempotency key, 1 to 128 characters}
+     * {@return the same with an idempotency key, 1 to 128 characters} A call that is repeated with its key has one effect.
+     *
+     * <p>A cache entry remembers the keys of its writes for 5 minutes, and the answers of the last 16. The repetition of
+     * an older one has no effect, and ends with {@link IndeterminateException}: read the entry then. Each remembered key
+     * adds 8 bytes to every write of the entry. Beyond 16,400 keys, a write with a new one is refused as overloaded.
      *
      * @param key 1 to 128 characters
      */

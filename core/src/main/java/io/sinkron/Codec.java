@@ -64,7 +64,8 @@ public interface Codec<T> {
 
     /**
      * Returns this codec for values that never change, such as records of texts and numbers: see
-     * {@link #isImmutable}. Reads from a cache are then faster.
+     * {@link #isImmutable}. Reads from a cache are then faster, unless the cache has {@code maxIdle}, with which every
+     * read decodes.
      *
      * @return the codec, which converts as this one does
      */

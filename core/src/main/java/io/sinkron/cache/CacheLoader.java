@@ -5,6 +5,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * Loads the absent keys of a {@link CoherentCache}, such as from a database. It is called once for all nodes, however many ask for a key at the same time. Runs on the cache's {@linkplain CacheConfig.Builder#executor executor}, where it may block. Thread-safe.
  *
+ * <ul>
+ *   <li>If the key is written while the loader runs, the written value stays. If it is removed, it is loaded again.
+ *   <li>If only the time of the read ends, the load goes on, and its value is stored for later reads.
+ *   <li>An entry that the codec can't decode is loaded anew, with a warning in the log.
+ *   <li>Loaded values share half of the cluster's budget. In Redis they share half of {@code maxmemory}, or half of the
+ *       budget if Redis has no limit. When they need room, the cache that has most of them loses its oldest ones.
+ *   <li>Once other data takes about three quarters of the room, loaded values aren't kept. Each reader then loads for
+ *       itself.
+ *   <li>An update such as {@code merge} turns a loaded value into one that stays, as if it was put. {@link
+ *       PutOptions#asLoaded} does the opposite for a value that you have loaded yourself.
+ *   <li>After a failed {@linkplain CacheConfig.Builder#refreshAfter refresh}, the node logs a warning, and a read tries
+ *       again a second later. A node runs up to 64 refreshes of a cache at once.
+ * </ul>
+ *
  * @param <K> keys
  * @param <V> values
  */

@@ -13,6 +13,18 @@ package io.sinkron.cache;
  *
  * A call may be made more than once for one version, if a caller repeats a put under its idempotency key.
  *
+ * <p><b>Failures and races.</b>
+ *
+ * <ul>
+ *   <li>If the writer fails, the entry is removed unless it was written again. An eviction doesn't call the writer.
+ *   <li>If you repeat a failed update such as {@code merge} with its idempotency key, it loads the key first. It isn't
+ *       applied again if your store has its result. Without a loader, it finds the key absent.
+ *   <li>If another call wrote the key before your repetition, the writer gets that newer value. If the entry was removed
+ *       or has expired meanwhile, the repetition ends with {@link io.sinkron.IndeterminateException}: read the key.
+ *   <li>A load that overlaps a write is repeated. Until the write returns, a reader may still get your store's older
+ *       value, if the entry expires or is evicted at that moment.
+ * </ul>
+ *
  * @param <K> keys
  * @param <V> values
  */

@@ -33,6 +33,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Codecs run on the calling thread, or on the node's {@linkplain Sinkron.Builder#callbacks callback executor} for the results of asynchronous forms. Each reader gets a value
  * decoded for it alone, which it may change.
  *
+ * <p>Loaders, writers, listeners and functions run on the cache's {@linkplain CacheConfig.Builder#executor executor}, or
+ * else on the node's callback executor. Without either option they have a pool of their own, so they hold up no
+ * continuation. They run with the context class loader of the thread that started the node.
+ *
+ * <p>At a client, copies are always shared with its member, and {@link #lineStates} lists only the members. A client's
+ * write has one effect even if its member dies, because an entry remembers the last write of its last 16 clients.
+ *
  * <p>There is one cache object for each name and node; closing it closes it for all its users there. Thread-safe.
  *
  * @param <K> keys

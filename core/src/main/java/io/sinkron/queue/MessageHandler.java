@@ -3,7 +3,22 @@ package io.sinkron.queue;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles the messages of a {@link MessageQueue#subscribe subscription}. Runs on threads of the consumer's own, up to {@link ConsumerOptions#concurrency} at a time; may block.
+ * Handles the messages of a {@link MessageQueue#subscribe subscription}. Runs on threads that the node's consumers share, up to {@link ConsumerOptions#concurrency} at a time; may block.
+ *
+ * <p><b>Interrupts.</b> A handler is interrupted before its message can go to another consumer, and when {@link
+ * QueueConsumer#close} stops waiting. If it then throws, or returns with the interrupt flag set, the message goes back
+ * without a failure. If it clears the flag and returns, the message is acknowledged. At its {@link
+ * ConsumerOptions#handlerTimeout() handlerTimeout} the delivery fails with the reason {@code handler-timeout}. A handler
+ * that ignores that interrupt loses its message a second later, but counts towards the concurrency until it returns.
+ *
+ * <p><b>Prefetching.</b> A consumer takes only as many messages as its handlers will begin within about 100 ms, and gives
+ * back those that wait longer. So a pause, a purge or an urgent message takes effect at once. A message that never
+ * reached a handler doesn't count as an attempt.
+ *
+ * <p><b>Crashes.</b> After a consumer has died, each of its messages is delivered alone. The new consumer begins nothing
+ * else while that message runs, for 3 s at most, and for three times as long after each further crash. With handlers
+ * that are faster than 50 ms, the first crash may not count as an attempt. A message that kills each of its consumers is
+ * dead after ten more deliveries than {@code maxDeliveries}, with the reason {@code consumers-lost}.
  *
  * @param <T> the content
  */

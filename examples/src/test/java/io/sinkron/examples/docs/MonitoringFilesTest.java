@@ -47,9 +47,7 @@ class MonitoringFilesTest {
         served += "sinkron_certificate_expiry_timestamp_seconds"; // only with TLS; SecurityTest reads it
         TreeSet<String> missing = new TreeSet<>();
         for (Path file : List.of(
-                FOLDER.resolve("alerts.yml"),
-                FOLDER.resolve("dashboard.json"),
-                Path.of("..", "docs", "operations.md"))) {
+                FOLDER.resolve("alerts.yml"), FOLDER.resolve("dashboard.json"), Path.of("..", "docs", "metrics.md"))) {
             Matcher metric = METRIC.matcher(Files.readString(file));
             while (metric.find()) {
                 if (!metric.group().endsWith("_") && !served.contains("\n" + metric.group())) {
