@@ -1422,6 +1422,7 @@ paths:
                       required: [key, state, version, dirty]
                       properties:
                         key: {type: string}
+                        key_base64: {type: string, contentEncoding: base64, description: The key of a named cache if it is no readable text.}
                         cache: {type: string, description: The cache's name; missing for the one without a name.}
                         state: {enum: [M, E, S]}
                         version: {$ref: '#/components/schemas/Version'}
@@ -1625,6 +1626,188 @@ paths:
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /caches:
+    get:
+      tags: [cache]
+      operationId: listCaches
+      summary: The named caches of the applications, in order of their names, with the sizes of their last count.
+      parameters:
+        - $ref: '#/components/parameters/timeout'
+      responses:
+        '200':
+          description: The caches.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: true
+                required: [caches, complete]
+                properties:
+                  caches:
+                    type: array
+                    items: {$ref: '#/components/schemas/CacheSize'}
+                  complete: {type: boolean, description: 'False if there may be more: the cluster lists its 1,024 largest caches, from feature level 3 on.'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /caches/{cache}:
+    parameters:
+      - $ref: '#/components/parameters/cache'
+      - $ref: '#/components/parameters/timeout'
+    get:
+      tags: [cache]
+      operationId: showCache
+      summary: A named cache's codecs and size.
+      responses:
+        '200':
+          description: The cache.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: true
+                required: [cache, format]
+                properties:
+                  cache: {type: string}
+                  format: {type: string, description: 'The ids of its codecs, such as `keys=utf8 values=spring-json`.'}
+                  size: {$ref: '#/components/schemas/CacheSize'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchCache'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /caches/{cache}/entries:
+    parameters:
+      - $ref: '#/components/parameters/cache'
+      - $ref: '#/components/parameters/timeout'
+    delete:
+      tags: [cache]
+      operationId: clearCache
+      summary: Empties a named cache at one instant, at all nodes. Needs the role `admin`.
+      parameters:
+        - $ref: '#/components/parameters/idempotencyKey'
+      responses:
+        '200':
+          description: The cache is empty. `size` is its last count before that, and is missing if it was not counted.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: true
+                required: [cache]
+                properties:
+                  cache: {type: string}
+                  size: {$ref: '#/components/schemas/CacheSize'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchCache'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '422': {$ref: '#/components/responses/IdempotencyMismatch'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /caches/{cache}/entries/{key}:
+    parameters:
+      - $ref: '#/components/parameters/cache'
+      - name: key
+        in: path
+        required: true
+        description: |
+          The key's text, of at most 512 bytes. For a cache with `keys=long` it is the number. The Spring Boot starter stores a text in
+          double quotes, which may be left out: the key is tried as it is given, and then in quotes.
+        schema: {type: string, minLength: 1, maxLength: 684}
+      - name: base64
+        in: query
+        description: Whether the key in the path is the base64 of the stored key's bytes.
+        schema: {type: boolean, default: false}
+      - $ref: '#/components/parameters/timeout'
+    get:
+      tags: [cache]
+      operationId: readEntry
+      summary: Reads an entry of a named cache as the bytes that its codec has made; linearizable. Calls no loader.
+      responses:
+        '200':
+          description: The entry.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: true
+                required: [cache, version]
+                description: Has exactly one of `value` and `value_base64`.
+                x-exactly-one-of: [value, value_base64]
+                properties:
+                  cache: {type: string}
+                  key: {type: string, description: The stored key if it is readable text.}
+                  key_base64: {type: string, contentEncoding: base64, description: The stored key otherwise.}
+                  value: {type: string}
+                  value_base64: {type: string, contentEncoding: base64, description: Where the value isn't UTF-8.}
+                  version: {$ref: '#/components/schemas/Version'}
+                  expires_at_ms: {type: integer, format: int64, minimum: 1, description: When the entry ends by the cluster's time; missing for never.}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchCache'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+    delete:
+      tags: [cache]
+      operationId: removeEntry
+      summary: Removes an entry of a named cache at all nodes. Calls no writer. Needs the role `admin`.
+      parameters:
+        - $ref: '#/components/parameters/idempotencyKey'
+      responses:
+        '200':
+          description: The key is absent.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: true
+                required: [cache, deleted]
+                properties:
+                  cache: {type: string}
+                  key: {type: string, description: The stored key if it is readable text.}
+                  key_base64: {type: string, contentEncoding: base64, description: The stored key otherwise.}
+                  deleted: {type: boolean, description: Whether it had a value.}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchCache'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '422': {$ref: '#/components/responses/IdempotencyMismatch'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -2251,6 +2434,12 @@ components:
       in: path
       required: true
       schema: {$ref: '#/components/schemas/Name'}
+    cache:
+      name: cache
+      in: path
+      required: true
+      description: The cache's name, 1 to 64 bytes of UTF-8.
+      schema: {type: string, minLength: 1, maxLength: 64}
     stale:
       name: stale
       in: query
@@ -2346,6 +2535,11 @@ components:
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/ForbiddenProblem'}
+    NoSuchCache:
+      description: There is no such cache (`no-such-cache`), or a read has found no such key (`no-such-key`).
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/NoSuchCacheProblem'}
     NoSuchQueue:
       description: There is no such queue.
       content:
@@ -2503,6 +2697,18 @@ components:
               owner: {type: string}
               mode: {$ref: '#/components/schemas/Mode'}
               position: {type: integer, format: int32, minimum: 1}
+    CacheSize:
+      type: object
+      additionalProperties: true
+      required: [name, entries, bytes, loaded_bytes, keeps_loaded, evictions]
+      properties:
+        name: {type: string, description: Empty for the cache of this API.}
+        entries: {type: integer, format: int64, minimum: 0}
+        bytes: {type: integer, format: int64, minimum: 0, description: 'Keys and values, and about 220 bytes for each entry.'}
+        loaded_bytes: {type: integer, format: int64, minimum: 0, description: The room that its loaded values take.}
+        keeps_loaded: {type: boolean, description: Whether its loaded values stay as those that were put do.}
+        evictions: {type: integer, format: int64, minimum: 0, description: Entries that the cluster has evicted. Without Redis each member counts from its own start.}
+        max_stored_bytes: {type: integer, format: int64, minimum: 0, description: Its bound; missing without one.}
     Holder:
       type: object
       additionalProperties: true
@@ -2513,6 +2719,7 @@ components:
         mode: {$ref: '#/components/schemas/Mode'}
         token: {$ref: '#/components/schemas/Token'}
         holds: {type: integer, format: int32, minimum: 1}
+        label: {type: string, description: The label of the request that began the hold; missing without one.}
     LockView:
       type: object
       additionalProperties: true
@@ -2539,6 +2746,7 @@ components:
               mode: {$ref: '#/components/schemas/Mode'}
               position: {type: integer, format: int32, minimum: 1}
               waited_ms: {type: integer, format: int64, minimum: 0}
+              label: {type: string, description: The label of its request; missing without one.}
     Cycle:
       type: array
       minItems: 1
@@ -2605,6 +2813,7 @@ components:
           format: int64
           minimum: 0
           description: 'How many have left in another way since the queue was made: expired, cancelled, purged, or redriven.'
+        redriven: {type: integer, format: int64, minimum: 0, description: How many messages a redrive has taken; only in its answer.}
         oldest_age_ms: {type: integer, format: int64, minimum: 0}
         paused: {type: boolean}
         settings: {$ref: '#/components/schemas/QueueSettings'}
@@ -2696,18 +2905,7 @@ components:
           type: array
           description: The size of each cache in the whole cluster, also in Redis; the largest first. Empty below feature level 3.
           maxItems: 1024
-          items:
-            type: object
-            additionalProperties: true
-            required: [name, entries, bytes, loaded_bytes, keeps_loaded, evictions]
-            properties:
-              name: {type: string, description: Empty for the cache of this API.}
-              entries: {type: integer, format: int64, minimum: 0}
-              bytes: {type: integer, format: int64, minimum: 0, description: 'Keys and values, and about 220 bytes for each entry.'}
-              loaded_bytes: {type: integer, format: int64, minimum: 0, description: The room that its loaded values take.}
-              keeps_loaded: {type: boolean, description: Whether its loaded values stay as those that were put do.}
-              evictions: {type: integer, format: int64, minimum: 0, description: Entries that the cluster has evicted. Without Redis each member counts from its own start.}
-              max_stored_bytes: {type: integer, format: int64, minimum: 0, description: Its bound; missing without one.}
+          items: {$ref: '#/components/schemas/CacheSize'}
         forgotten_early:
           type: integer
           format: int64
@@ -2775,6 +2973,14 @@ components:
         - properties:
             status: {type: integer, format: int32, const: 404}
             code: {type: string, const: no-such-key}
+    NoSuchCacheProblem:
+      type: object
+      additionalProperties: true
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - properties:
+            status: {type: integer, format: int32, const: 404}
+            code: {type: string, pattern: '^no-such-(cache|key)$'}
     NoSuchMemberProblem:
       type: object
       additionalProperties: true

@@ -60,6 +60,7 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
     private static final long CONFIGURE_NANOS = Duration.ofMillis(500).toNanos();
 
     private final CacheParts<K, V> parts;
+    private final CacheCollector collector;
     private final CacheReads<K, V> reads;
     private final CacheWrites<K, V> writes;
     private final CacheListeners<K> listeners;
@@ -92,9 +93,15 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
                 config.writer().map(writer -> new WriteThrough<>(parts, writer)),
                 options.maxComputeNanos());
         this.listeners = new CacheListeners<>(parts, feed);
+        this.collector = collector;
         this.onClose = onClose;
         this.openedByNanos = parts.nanos() + OPENING.toNanos();
         this.opened = open();
+    }
+
+    /** Returns the access to all named caches of this cache's cluster. */
+    CacheRepairs repairs() {
+        return new CacheRepairs(parts.lines(), collector);
     }
 
     private boolean isNamed() {

@@ -8,6 +8,7 @@ import io.sinkron.examples.http.Pending;
 import io.sinkron.examples.http.Request;
 import io.sinkron.examples.http.Response;
 import io.sinkron.examples.http.Router;
+import io.sinkron.service.cache.CacheRepairs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -46,6 +47,7 @@ public final class Api implements Handler {
         new LockRoutes(node.locks().clientSessions(), node.locks().administration()).addTo(routes);
         new QueueRoutes(node.queues(), node.queues().clientQueues()).addTo(routes);
         new CacheRoutes(node).addTo(routes);
+        new NamedCacheRoutes(CacheRepairs.beside(node.cache()), cluster).addTo(routes);
         new ClusterRoutes(cluster).addTo(routes);
         new RingRoute(node).addTo(routes);
         new HealthRoutes(cluster, relay).addTo(routes);

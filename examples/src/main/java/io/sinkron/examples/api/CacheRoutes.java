@@ -14,6 +14,7 @@ import io.sinkron.cache.LineStates;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.cluster.ClusterMember;
 import io.sinkron.cluster.ClusterService;
+import io.sinkron.common.CacheKeys;
 import io.sinkron.common.Limits;
 import io.sinkron.examples.http.Pending;
 import io.sinkron.examples.http.Problem;
@@ -27,6 +28,7 @@ import io.sinkron.queue.QueueSettings;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,6 +48,12 @@ final class CacheRoutes {
 
     /** Stands before a value that was sent as base64 although it is a text. No text begins so. */
     private static final byte[] BASE64_MARK = {(byte) 0xFF, 'b', '6', '4'};
+
+    /** Stands before a line's id in hexadecimal. No id begins so. */
+    private static final String HEX_CURSOR = "\0\0#";
+
+    private static final int MAX_CURSOR_BYTES =
+            HEX_CURSOR.length() + 2 * (CacheKeys.MAX_PREFIX_BYTES + CacheKeys.MAX_KEY_BYTES);
 
     private final Sinkron node;
     private final CoherentCache<Bytes, Bytes> cache;
@@ -241,12 +249,26 @@ final class CacheRoutes {
                 .anyMatch(line -> line.id().equals(Bytes.wrap(bytes)));
     }
 
+    /** Returns a line's id as the text for {@code after}. Other bytes than UTF-8 would not come back as they are. */
+    private static String cursor(Bytes id) {
+        return id.at(0) != 0 && JsonWriter.isText(id.array())
+                ? id.asUtf8()
+                : HEX_CURSOR + HexFormat.of().formatHex(id.array());
+    }
+
+    private Bytes after(Request request) {
+        String given = request.query("after", MAX_CURSOR_BYTES).orElse("");
+        if (given.matches(HEX_CURSOR + "(?:[0-9a-f]{2})++")) {
+            return Bytes.wrap(HexFormat.of().parseHex(given.substring(HEX_CURSOR.length())));
+        }
+        return Bytes.utf8(QueryName.of(request, "after")
+                .resolve(id -> Pending.of(hasLine(id)))
+                .join());
+    }
+
     private Pending<Response> lines(Request request) {
         int limit = Input.limit(request);
-        String after = QueryName.of(request, "after")
-                .resolve(id -> Pending.of(hasLine(id)))
-                .join();
-        List<CacheLine> found = node.cacheLines(Bytes.utf8(after), limit + 1);
+        List<CacheLine> found = node.cacheLines(after(request), limit + 1);
         List<CacheLine> lines = found.subList(0, Math.min(limit, found.size()));
         Metrics.Cache stats = node.metrics().cache();
         return Pending.of(Response.ok(w -> {
@@ -261,7 +283,7 @@ final class CacheRoutes {
                                     .integer("write_backs", stats.writeBacks())
                                     .integer("evictions", stats.evictions()));
             if (found.size() > limit) {
-                w.text("next", lines.get(limit - 1).id().asUtf8());
+                w.text("next", cursor(lines.get(limit - 1).id()));
             }
         }));
     }
@@ -270,6 +292,9 @@ final class CacheRoutes {
         out.text("key", line.key().asUtf8());
         if (!line.cache().isEmpty()) {
             out.text("cache", line.cache());
+            if (!NamedCacheRoutes.isReadable(line.key())) {
+                out.base64("key", line.key().array());
+            }
         }
         out.text("state", line.state().name())
                 .integer("version", line.version())

@@ -91,7 +91,7 @@ final class ClusterRoutes {
                 .integer("forgotten_early", contents.forgottenEarly());
     }
 
-    private static void cache(JsonWriter out, CacheUse cache) {
+    static void cache(JsonWriter out, CacheUse cache) {
         out.text("name", cache.name())
                 .integer("entries", cache.entries())
                 .integer("bytes", cache.bytes())

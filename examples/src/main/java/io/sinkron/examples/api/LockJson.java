@@ -28,6 +28,7 @@ final class LockJson {
     static void holder(JsonWriter out, Holder holder) {
         owner(out, holder.owner());
         out.text("mode", mode(holder.mode())).integer("token", holder.token()).integer("holds", holder.holds());
+        label(out, holder.label());
     }
 
     static void waiter(JsonWriter out, Waiter waiter) {
@@ -35,13 +36,18 @@ final class LockJson {
         out.text("mode", mode(waiter.mode()))
                 .integer("position", waiter.position())
                 .integer("waited_ms", waiter.waitedMillis());
+        label(out, waiter.label());
+    }
+
+    private static void label(JsonWriter out, String label) {
+        if (!label.isEmpty()) {
+            out.text("label", label);
+        }
     }
 
     static void cycleStep(JsonWriter out, CycleStep step) {
         owner(out, step.owner());
-        if (!step.label().isEmpty()) {
-            out.text("label", step.label());
-        }
+        label(out, step.label());
         out.text("waits_for", step.waitsFor())
                 .text("mode", mode(step.mode()))
                 .object("held_by", w -> owner(w, step.heldBy()))

@@ -239,7 +239,8 @@ final class QueueRoutes {
                         ids.isEmpty()
                                 ? queues.redriveAsync(queue, to, max, budget.left())
                                 : queues.redriveAsync(queue, to, ids, budget.left()))
-                .then(count -> stats(queue, budget.left()));
+                .then(count -> Pending.of(queues.statusAsync(queue, budget.left()))
+                        .map(now -> Response.ok(w -> QueueJson.status(w.integer("redriven", count), now))));
     }
 
     private Pending<Response> show(Request request) {

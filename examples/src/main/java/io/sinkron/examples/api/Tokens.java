@@ -55,6 +55,8 @@ public final class Tokens implements Router.Guard {
     private static final Set<String> ADMINISTRATION = Set.of(
             "DELETE /locks/{name}",
             "DELETE /ticks/{name}",
+            "DELETE /caches/{cache}/entries",
+            "DELETE /caches/{cache}/entries/{key}",
             "POST /cluster/members",
             "DELETE /cluster/members/{id}",
             "POST /cluster/leader",

@@ -3,6 +3,7 @@ package io.sinkron.examples.cli;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -89,6 +90,37 @@ final class ApiClient {
      */
     JsonNode call(String method, String path, JsonNode body, String key, Duration patience) {
         return atAnyNode(url -> ask(url, method, path, body, key, patience));
+    }
+
+    /**
+     * Calls the node that answered last, and no other. For calls without an idempotency key whose repetition would do
+     * harm, such as taking a lock from its next holder too.
+     */
+    JsonNode callOnce(String method, String path, JsonNode body) {
+        return ask(urls.get(answeredLast), method, path, body, newKey(), PATIENCE);
+    }
+
+    /**
+     * Reads the pages of a list, and joins them. The result has the list, and whether that is {@code complete}.
+     *
+     * @param path has a query already
+     * @param most the most items
+     */
+    ObjectNode pages(String path, String list, int most) {
+        ObjectNode all = body();
+        ArrayNode items = all.putArray(list);
+        String after = "";
+        do {
+            JsonNode page = call("GET", after.isEmpty() ? path : path(path + "&after=", after, ""), null);
+            for (JsonNode item : page.path(list)) {
+                if (items.size() == most) {
+                    return all.put("complete", false);
+                }
+                items.add(item);
+            }
+            after = page.path("next").asText();
+        } while (!after.isEmpty());
+        return all.put("complete", true);
     }
 
     /** Returns the body of a GET as it arrives; the caller closes it. Fails as {@link #call} does. */

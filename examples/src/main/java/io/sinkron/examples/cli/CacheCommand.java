@@ -9,13 +9,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code cache}: clients of the coherent cache. */
-@Command(name = "cache", description = "Client of the cache.", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "cache", description = "Client of the caches.", synopsisSubcommandLabel = "COMMAND")
 final class CacheCommand {
     @Mixin
     private CommonOptions common;
 
     /** {@code cache get KEY}. */
-    @Command(name = "get", description = "Prints a key's value.")
+    @Command(name = "get", description = "Prints a key's value in the unnamed cache.")
     static final class Get implements Callable<Integer> {
         private final Streams streams;
 
@@ -45,7 +45,7 @@ final class CacheCommand {
     }
 
     /** {@code cache put KEY VALUE}. */
-    @Command(name = "put", description = "Writes a key; prints the new version.")
+    @Command(name = "put", description = "Writes a key of the unnamed cache; prints the new version.")
     static final class Put implements Callable<Integer> {
         private final Streams streams;
 

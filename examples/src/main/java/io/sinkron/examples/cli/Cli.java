@@ -54,6 +54,9 @@ public final class Cli {
                     && Arrays.stream(arguments).anyMatch(each -> each.endsWith(","))) {
                 message += "; a list with spaces needs quotes around it";
             }
+            message += Spelling.suggestion(line, arguments)
+                    .map(meant -> "; did you mean '" + meant + "'?")
+                    .orElse("");
             complain.accept(RedisUri.withoutPasswords(message, arguments));
             return CommandLine.ExitCode.USAGE;
         });
@@ -91,16 +94,30 @@ public final class Cli {
         line.addSubcommand(new MigrateCommand(streams));
         line.addSubcommand(new CommandLine(new LockCommand())
                 .addSubcommand(new LockCommand.Run(streams))
+                .addSubcommand(new LockAdminCommands.ListAll(streams))
+                .addSubcommand(new LockAdminCommands.Show(streams))
+                .addSubcommand(new LockAdminCommands.Release(streams))
                 .addSubcommand(new TickCommands.Show(streams))
                 .addSubcommand(new TickCommands.Forget(streams)));
         line.addSubcommand(new CommandLine(new QueueCommand())
                 .addSubcommand(new QueueCommand.Send(streams))
                 .addSubcommand(new QueueCommand.Receive(streams))
                 .addSubcommand(new QueueCommand.Ack(streams))
+                .addSubcommand(new QueueAdminCommands.ListAll(streams))
+                .addSubcommand(new QueueAdminCommands.Stats(streams))
+                .addSubcommand(new QueueAdminCommands.Peek(streams))
+                .addSubcommand(new QueueAdminCommands.Redrive(streams))
+                .addSubcommand(new QueueAdminCommands.Purge(streams))
+                .addSubcommand(new QueueAdminCommands.Pause(streams))
+                .addSubcommand(new QueueAdminCommands.Resume(streams))
                 .addSubcommand(new ConfigureQueueCommand(streams))
                 .addSubcommand(new QueueCommand.Cancel(streams))
                 .addSubcommand(new QueueCommand.Reschedule(streams)));
         line.addSubcommand(new CommandLine(new CacheCommand())
+                .addSubcommand(new CacheAdminCommands.ListAll(streams))
+                .addSubcommand(new CacheAdminCommands.Show(streams))
+                .addSubcommand(new CacheAdminCommands.Remove(streams))
+                .addSubcommand(new CacheAdminCommands.Clear(streams))
                 .addSubcommand(new CacheCommand.Get(streams))
                 .addSubcommand(new CacheCommand.Put(streams)));
         line.addSubcommand(new CommandLine(new ClusterCommand())
@@ -134,6 +151,9 @@ public final class Cli {
         List.of(long.class, Long.class).forEach(type -> line.registerConverter(type, OptionValues::integer));
         registerKeywords(line, ServerCommand.LogFormat.class);
         registerKeywords(line, LoadCommand.Service.class);
+        line.registerConverter(
+                QueueAdminCommands.State.class,
+                text -> OptionValues.keyword(text.replace('-', '_'), QueueAdminCommands.State.class));
     }
 
     private static <E extends Enum<E>> void registerKeywords(CommandLine line, Class<E> type) {

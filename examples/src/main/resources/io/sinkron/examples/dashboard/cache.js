@@ -1,7 +1,8 @@
 // The size of each cache, and which node has a copy of which key in what state (MESI).
 
 import { get, post, remove, segment } from './api.js';
-import { h, show, bytes, number, count, shortened } from './dom.js';
+import { h, show, number, count, shortened } from './dom.js';
+import { cacheTable, entryForm, keyText, openEntry } from './entries.js';
 
 const STATES = {
   M: ['Modified', 'written here; main memory may be older'],
@@ -12,6 +13,7 @@ const STATES = {
 const ROWS = 24;
 let box;
 let frame;
+let finder;
 let after = '';
 let pinned = new Set();
 let before = new Map();
@@ -34,7 +36,7 @@ function rates(stats) {
   const reads = stats.hits + stats.misses;
   const tile = (title, value, small) => h('div', { class: 'tile' }, h('span', { class: 'faint' }, title), h('b', {}, value), h('span', { class: 'faint' }, small));
   return [
-    tile('Hits', reads ? `${(100 * stats.hits / reads).toFixed(1)} %` : 'no reads', `${number(rate('hits'))} a second`),
+    tile('Hit rate', reads ? `${(100 * stats.hits / reads).toFixed(1)} %` : 'no reads', `${count(rate('hits'), 'hit')} a second`),
     tile('Misses', number(stats.misses), `${number(rate('misses'))} a second`),
     tile('Invalidations', number(stats.invalidations), `${number(rate('invalidations'))} a second`),
     tile('Write-backs', number(stats.write_backs), `${number(rate('write_backs'))} a second`),
@@ -42,27 +44,27 @@ function rates(stats) {
   ];
 }
 
-/** The caches in main memory, the largest first. */
-function stored(caches) {
-  const figure = text => h('td', { class: 'number' }, text);
-  return caches.length > 0 && [
-    h('h2', {}, 'In the whole cluster'),
-    h('div', { class: 'scroll' }, h('table', {},
-      h('thead', {}, h('tr', {}, h('th', {}, 'Cache'), ['Entries', 'Size', 'Bound', 'Loaded', 'Evictions'].map(name => h('th', { class: 'number' }, name)))),
-      h('tbody', {}, caches.map(cache => h('tr', { 'data-key': `/${cache.name}` },
-        h('td', { class: 'text', title: cache.name }, shortened(cache.name, 40) || 'The unnamed cache'),
-        figure(number(cache.entries)), figure(bytes(cache.bytes)), figure(cache.max_stored_bytes ? bytes(cache.max_stored_bytes) : 'none'),
-        figure(`${bytes(cache.loaded_bytes)}${cache.keeps_loaded ? ', kept' : ''}`), figure(number(cache.evictions)))))))];
+function headline(caches) {
+  const entries = caches.reduce((sum, cache) => sum + cache.entries, 0);
+  return [h('h1', {}, caches.length ? `${count(entries, 'entry', 'entries')} in ${count(caches.length, 'cache')}` : 'No caches are listed'),
+    h('p', { class: 'faint' }, 'The sizes are those of main memory, at its last count.')];
+}
+
+/** A node counts only its own reads, so the hits of an application's clients are missing here. */
+function scope(status, own) {
+  return [h('h2', {}, `Reads and writes at ${status.node}`),
+    h('p', { class: 'faint' }, `These numbers leave out the hits of all ${status.client ? 'other ' : ''}clients and of the ${status.client ? '' : 'other '}members; each has its own in its metrics. `,
+      `${status.node} has ${count(own.size, 'copy', 'copies')}, and room for ${number(own.capacity)}.`)];
 }
 
 /** Joins the lines of all nodes: one row a key, with each node's state. */
 function rows(nodes, answers, asked) {
-  const all = new Map(asked.map(row => [`/${row.key}`, { key: row.key, states: row.states }]));
+  const all = new Map(asked.map(row => [`/${row.key}`, { id: `/${row.key}`, key: row.key, states: row.states }]));
   answers.forEach((answer, index) => answer?.lines.forEach(line => {
     // A cache's own line without a key keeps its generation: nobody has put it there.
     if (line.cache && !line.key) return;
-    const id = `${line.cache ?? ''}/${line.key}`;
-    if (!all.has(id)) all.set(id, { id, cache: line.cache, key: line.key, states: {} });
+    const id = `${line.cache ?? ''}/${keyText(line)}`;
+    if (!all.has(id)) all.set(id, { id, cache: line.cache, key: line.key, key_base64: line.key_base64, states: {} });
     all.get(id).states[nodes[index]] = line.state;
   }));
   return [...all.values()];
@@ -83,13 +85,15 @@ async function refresh() {
     const asked = await Promise.all([...pinned].map(key => get(`cache-states/${segment(key)}`).catch(() => null)));
     const own = answers[nodes.indexOf(status.node)];
     show(box.querySelector('.tiles'), rates(own.stats));
-    show(box.querySelector('.stored'), stored(status.state.caches ?? []));
-    show(box.querySelector('.headline'), h('h1', {}, `${count(own.size, 'line')} at ${status.node}`), h('p', { class: 'faint' }, `There is room for ${number(own.capacity)}. The numbers are those of ${status.node}, the copies those of all ${closed.size ? 'servers' : 'members'}.`));
+    show(box.querySelector('.scope'), scope(status, own));
+    show(box.querySelector('.stored'), cacheTable(frame, status.state.caches ?? [], finder));
+    show(box.querySelector('.headline'), headline(status.state.caches ?? []));
     const shown = rows(nodes, answers, asked.filter(Boolean));
-    show(box.querySelector('thead'), h('tr', {}, h('th', {}, 'Key'), nodes.map(node => h('th', { class: 'mesi' }, node))));
-    show(box.querySelector('tbody'), shown.map(row => h('tr', { 'data-key': `${row.cache ?? ''}/${row.key}` },
-      h('td', { class: 'text' }, row.cache ? [h('span', { class: 'faint' }, `${shortened(row.cache, 32)} › `), shortened(row.key, 48)] : h('button', { class: 'link', title: row.key, onclick: () => choose(row.key) }, shortened(row.key, 48))),
-      nodes.map(node => cell(`${row.cache ?? ''}/${row.key}`, node, row.states[node] ?? (closed.has(node) ? '?' : 'I'))))));
+    show(box.querySelector('.grid thead'), h('tr', {}, h('th', {}, 'Key'), nodes.map(node => h('th', { class: 'mesi' }, node))));
+    show(box.querySelector('.grid tbody'), shown.map(row => h('tr', { 'data-key': row.id },
+      h('td', { class: 'text' }, row.cache ? [h('span', { class: 'faint' }, `${shortened(row.cache, 32)} › `), h('button', { class: 'link', title: keyText(row), onclick: () => openEntry(frame, row.cache, row) }, shortened(keyText(row), 48))]
+        : h('button', { class: 'link', title: row.key, onclick: () => choose(row.key) }, shortened(row.key, 48))),
+      nodes.map(node => cell(row.id, node, row.states[node] ?? (closed.has(node) ? '?' : 'I'))))));
     const next = answers.map(answer => answer?.next).filter(Boolean).sort()[0];
     box.querySelector('.next').disabled = !next;
     box.querySelector('.next').onclick = () => { after = next; refresh(); };
@@ -109,7 +113,7 @@ function choose(key) {
 }
 
 function form() {
-  const key = h('input', { name: 'key', placeholder: 'Key', 'aria-label': 'Key', required: true, maxlength: 512 });
+  const key = h('input', { name: 'key', placeholder: 'Key', 'aria-label': 'Key in the unnamed cache', required: true, maxlength: 512 });
   const value = h('input', { name: 'value', placeholder: 'Value', 'aria-label': 'Value' });
   const at = h('select', { 'aria-label': 'Node that reads or writes' });
   const path = () => `cache/${segment(key.value)}?at=${segment(at.value)}`;
@@ -122,26 +126,31 @@ function form() {
     key, value, h('label', {}, 'at ', at),
     h('button', { type: 'submit' }, 'Get'),
     h('button', { type: 'button', onclick: () => run(() => post(path(), { value: value.value }), answer => `${at.value} wrote version ${answer.version}`) }, 'Put'),
-    h('button', { type: 'button', class: 'danger', onclick: () => run(() => remove(path()), answer => answer.deleted ? 'Deleted' : 'There was no such key') }, 'Delete'));
+    h('button', { type: 'button', class: 'danger', onclick: () => run(() => remove(path()), answer => answer.deleted ? 'Removed from the unnamed cache' : 'The unnamed cache has no such key') }, 'Remove'));
 }
 
 export default {
   name: 'cache',
-  title: 'Cache',
+  title: 'Caches',
   open(main, theFrame) {
     frame = theFrame;
     before = new Map();
     lastStats = null;
+    finder = entryForm(frame);
     box = h('div', { class: 'page' },
       h('section', { class: 'headline' }),
-      h('div', { class: 'tiles' }),
-      form(),
-      h('section', {},
-        h('div', { class: 'scroll' }, h('table', { class: 'grid' }, h('thead'), h('tbody'))),
-        h('p', { class: 'empty faint', hidden: true }, 'No node has a copy of anything. Put a key above, or read one.'),
-        h('div', { class: 'buttons' }, h('button', { class: 'small first', onclick: () => { after = ''; refresh(); } }, 'First'), h('button', { class: 'small next' }, 'Next'))),
-      h('dl', { class: 'legend' }, Object.entries(STATES).map(([letter, [name, meaning]]) => h('div', {}, h('span', { class: `state ${letter}` }, letter), ` ${name}: ${meaning}`))),
-      h('section', { class: 'stored' }));
+      h('section', { class: 'parts' }, h('div', { class: 'stored' }), finder),
+      h('section', { class: 'parts' }, h('div', { class: 'scope' }), h('div', { class: 'tiles' })),
+      h('section', { class: 'parts' },
+        h('div', {}, h('h2', {}, 'Copies at the servers'), h('p', { class: 'faint' }, "The copies at an application's clients are not listed.")),
+        h('div', {},
+          h('div', { class: 'scroll' }, h('table', { class: 'grid' }, h('thead'), h('tbody'))),
+          h('p', { class: 'empty faint', hidden: true }, 'No server has a copy of an entry.'),
+          h('div', { class: 'buttons' }, h('button', { class: 'small first', onclick: () => { after = ''; refresh(); } }, 'First'), h('button', { class: 'small next' }, 'Next'))),
+        h('dl', { class: 'legend' }, Object.entries(STATES).map(([letter, [name, meaning]]) => h('div', {}, h('span', { class: `state ${letter}` }, letter), ` ${name}: ${meaning}`)))),
+      h('section', { class: 'parts' },
+        h('div', {}, h('h2', {}, 'The unnamed cache'), h('p', { class: 'faint' }, 'HTTP callers use this cache. These buttons reach no other one.')),
+        form()));
     main.append(box);
   },
   refresh,

@@ -11,7 +11,7 @@ const HEIGHT = 64;
 const WIDTH = 300;
 
 const DEPTHS = { ready: 'ready', in_flight: 'in flight', delayed: 'delayed' };
-const RATES = { enqueued: 'sent', acked: 'done', dead: 'dead' };
+const RATES = { enqueued: 'sent', acked: 'acknowledged', dead: 'dead' };
 
 /**
  * Adds a sample to a series, and forgets old ones.

@@ -55,7 +55,7 @@ export function bytes(count) {
 export const number = value => String(value).replace(/\B(?=(\d{3})+$)/g, '\u202f');
 
 /** "1 owner", "3 owners". */
-export const count = (value, noun) => `${number(value)} ${noun}${value === 1 ? '' : 's'}`;
+export const count = (value, noun, plural = `${noun}s`) => `${number(value)} ${value === 1 ? noun : plural}`;
 
 /** Cuts the middle out of long text, so that both ends stay readable. */
 export function shortened(text, length) {

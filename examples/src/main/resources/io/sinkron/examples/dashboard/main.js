@@ -117,7 +117,7 @@ function showStatus(status, report) {
   show(statusBox,
     h('span', { class: `dot ${{ well: 'good', warning: 'warn' }[report.status] ?? 'bad'}` }),
     report.findings.length > 0 && h('a', { href: '#cluster' }, h('strong', {}, brief(report.findings))),
-    status.leader ? h('span', { class: report.findings.length ? 'wide' : '' }, `${live} of ${count(status.members.length, 'node')} live`) : h('span', { class: 'wide' }, 'no leader'),
+    status.leader ? h('span', { class: report.findings.length ? 'wide' : '' }, `${live} of ${count(status.members.length, 'member')} live`) : h('span', { class: 'wide' }, 'no leader'),
     status.leader && h('span', { class: 'wide' }, `leader ${shortened(status.leader, 16)}`),
     h('span', { class: 'wide faint' }, `asked ${shortened(status.node, 16)}${streamState === 'live' ? '' : ', no events'}`));
 }

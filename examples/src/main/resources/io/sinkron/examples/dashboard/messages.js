@@ -12,7 +12,7 @@ const VIEWS = { ready: 'ready', delayed: 'delayed', in_flight: 'in flight', dead
 
 const origin = message => message.headers['sinkron-dead-queue'];
 
-/** A dead-letter queue is made by its first message, so a queue that is missing is empty. */
+/** A dead-letter queue may not exist before its first message, so a queue that is missing is empty. */
 const peek = (queue, state, after, limit) => get(`${queuePath(queue)}/messages?state=${state}&limit=${limit}${after ? `&after=${segment(after)}` : ''}`)
   .catch(problem => problem.status === 404 ? { messages: [] } : Promise.reject(problem));
 

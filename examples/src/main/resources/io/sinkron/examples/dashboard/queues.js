@@ -20,6 +20,8 @@ let filter = '';
 let order = 'Most messages';
 let page = 0;
 let queues = [];
+/** The names of the queues whose dead letters go to a queue, by that queue's name. */
+let sources = new Map();
 let restsUntil = 0;
 let sampled = { at: -Infinity, queues: new Map() };
 const total = [];
@@ -78,8 +80,28 @@ function flow(queue, { enqueued = 0, acked = 0, dead = 0 }) {
     line(at.flight + at.box, 40, at.end, 85, dead, 'bad', 22),
     stage(0, 62, 'delayed', 'delayed'), stage(at.ready, 8, queue.paused ? 'paused' : 'ready', 'ready'),
     stage(at.flight, 8, 'in flight', 'in_flight'),
-    s('text', { class: 'name', x: at.end + 8, y: 35 }, `${number(queue.acked)} done`),
+    s('text', { class: 'name', x: at.end + 8, y: 35 }, `${number(queue.acked)} acked`),
     stage(at.end, 62, 'dead', 'dead'));
+}
+
+const deadLettersWait = letters => `${count(letters, 'dead letter')} wait${letters === 1 ? 's' : ''}`;
+
+/** Says that a queue is the dead-letter queue of others. */
+function role(queue) {
+  const names = sources.get(queue.queue);
+  return names && h('p', { class: 'role' }, h('b', {}, queue.ready ? deadLettersWait(queue.ready) : 'No dead letters wait'),
+    `. This is the dead-letter queue of ${names.slice(0, 3).map(name => shortened(name, 32)).join(', ')}${names.length > 3 ? ` and ${number(names.length - 3)} more` : ''}.`);
+}
+
+/** Dead letters wait for an operator, so only other queues can lack a consumer. */
+function headline() {
+  const messages = queues.reduce((sum, queue) => sum + depth(queue), 0);
+  const stuck = queues.filter(queue => queue.oldest_age_ms > 60_000 && queue.ready > 0 && !sources.has(queue.queue)).sort((a, b) => b.oldest_age_ms - a.oldest_age_ms)[0];
+  const dead = queues.filter(queue => queue.ready > 0 && sources.has(queue.queue));
+  return [h('h1', {}, queues.length ? `${count(messages, 'message')} in ${count(queues.length, 'queue')}` : 'No queues yet'),
+    dead.length > 0 && h('p', {}, h('b', {}, deadLettersWait(dead.reduce((sum, queue) => sum + queue.ready, 0))), ` in ${dead.length === 1 ? shortened(dead[0].queue, 44) : `${number(dead.length)} dead-letter queues`}.`),
+    h('p', {}, stuck ? [h('b', {}, stuck.queue), ` has had messages ready for ${duration(stuck.oldest_age_ms)}: ${stuck.paused ? 'it is paused.' : 'does it have a consumer?'}`]
+      : queues.length ? 'No queue waits for a consumer for longer than a minute.' : 'The first message creates its queue.')];
 }
 
 function card(queue) {
@@ -87,14 +109,15 @@ function card(queue) {
   const call = (action, done) => frame.act(() => post(`${queuePath(queue.queue)}/${action}`), done);
   return h('article', { class: 'card queue', 'data-key': queue.queue },
     h('div', { class: 'bar' }, h('h2', { title: queue.queue }, shortened(queue.queue, 44)), h('span', { class: 'faint' }, `at ${queue.owner}`, queue.oldest_age_ms > 0 && `, oldest ${duration(queue.oldest_age_ms)}`)),
+    role(queue),
     flow(queue, samples.at(-1)),
     charts(samples),
     h('div', { class: 'buttons left' },
       h('button', { class: 'small', onclick: () => openMessages(frame, queue.queue, 'ready') }, 'Messages'),
       h('button', { class: 'small', onclick: () => send(queue) }, 'Send a message'),
       queue.paused
-        ? h('button', { class: 'small', onclick: () => call('resume', 'Deliveries go on') }, 'Resume')
-        : h('button', { class: 'small', onclick: () => call('pause', 'Deliveries are stopped') }, 'Pause'),
+        ? h('button', { class: 'small', onclick: () => call('resume', 'The queue is resumed') }, 'Resume')
+        : h('button', { class: 'small', onclick: () => call('pause', 'The queue is paused') }, 'Pause'),
       h('button', { class: 'small danger', onclick: () => purge(queue) }, 'Purge')));
 }
 
@@ -125,10 +148,7 @@ function draw() {
     page += step;
     draw();
   };
-  const messages = queues.reduce((sum, queue) => sum + depth(queue), 0);
-  const stuck = queues.filter(queue => queue.oldest_age_ms > 60_000 && queue.ready > 0).sort((a, b) => b.oldest_age_ms - a.oldest_age_ms)[0];
-  show(box.querySelector('.headline'), h('h1', {}, queues.length ? `${count(messages, 'message')} in ${count(queues.length, 'queue')}` : 'No queues yet'),
-    h('p', {}, stuck ? [h('b', {}, stuck.queue), ` has had messages ready for ${duration(stuck.oldest_age_ms)}: has it a consumer?`] : queues.length ? 'No queue waits for a consumer for longer than a minute.' : 'The first message makes its queue.'));
+  show(box.querySelector('.headline'), headline());
   show(box.querySelector('.total'), queues.length > 1 && [h('h2', {}, 'All queues'), charts(total)]);
   show(box.querySelector('.cards'), found.slice(first, end).map(card), queues.length > 0 && !found.length && h('p', { class: 'faint' }, 'No queue has such a name.'));
   for (const pages of box.querySelectorAll('.pages')) {
@@ -143,6 +163,11 @@ async function refresh() {
     const answers = [await get('queues?limit=1000')];
     while (answers.at(-1).next) answers.push(await get(`queues?limit=1000&after=${segment(answers.at(-1).next)}`));
     queues = answers.flatMap(answer => answer.queues);
+    sources = new Map();
+    for (const { queue, settings } of queues.filter(each => each.settings.dead_letter)) {
+      if (!sources.has(settings.dead_letter)) sources.set(settings.dead_letter, []);
+      sources.get(settings.dead_letter).push(queue);
+    }
     if (answers.length > 1) restsUntil = performance.now() + REST_FACTOR * (performance.now() - began);
     sample();
   }

@@ -17,8 +17,16 @@ let prefix = '';
 let lastLocks = [];
 let lastBlockers = [];
 
+/** The labels of the requests of the holders and waiters that are shown, by their owners. */
+let labels = new Map();
+
+/** The owners that the library names itself. Their requests' labels say more. */
+const UNNAMED = /^(thread|request|candidate)-\d+$/;
+
 const label = owner => {
   const session = sessions.get(owner.session);
+  const ofRequest = owner.label || labels.get(ownerId(owner));
+  if (ofRequest && (UNNAMED.test(owner.owner) || (owner.owner === 'default' && !session?.label))) return ofRequest;
   if (owner.owner !== 'default') return owner.owner;
   return session?.label || `session ${owner.session.slice(0, 8)}`;
 };
@@ -26,7 +34,7 @@ const label = owner => {
 const nodeOf = owner => sessions.get(owner.session)?.node;
 
 function headline(edges, locks, standing) {
-  if (!edges.length) return h('div', { class: 'headline' }, h('h1', {}, 'Nobody waits'), h('p', { class: 'faint' }, 'An owner that has to wait for a lock appears here, with the owner that holds it.'));
+  if (!edges.length) return h('div', { class: 'headline' }, h('h1', {}, 'No owner waits for a lock'), h('p', { class: 'faint' }, 'An owner that has to wait for a lock appears here, with the owner that holds it.'));
   const waiting = new Set(edges.map(edge => ownerId(edge.from))).size;
   const [worst] = lastBlockers;
   const longest = locks.flatMap(lock => lock.waiters.map(waiter => ({ lock, waiter }))).sort((a, b) => b.waiter.waited_ms - a.waiter.waited_ms)[0];
@@ -163,6 +171,7 @@ async function refresh() {
   const names = [...waiting.entries()].sort((a, b) => b[1] - a[1]).slice(0, MAX_LOCKS).map(([name]) => name);
   const known50 = new Map(all.locks.map(lock => [lock.lock, lock]));
   const locks = await Promise.all(names.map(name => known50.get(name) ?? get(`locks/${segment(name)}?stale=true`)));
+  labels = new Map([...all.locks, ...locks].flatMap(lock => [...lock.holders, ...lock.waiters]).map(owner => [ownerId(owner), owner.label]));
   lastLocks = locks.filter(lock => lock.waiters.length);
   lastBlockers = blockers(waits.edges);
   const standing = cycles(waits.edges);

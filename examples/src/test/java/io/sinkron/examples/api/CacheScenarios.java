@@ -5,13 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.sinkron.Codec;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
 import io.sinkron.examples.testkit.LocalNodes;
 import java.io.OutputStream;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
 /** The cache and the view of the cluster. */
@@ -103,12 +106,33 @@ final class CacheScenarios extends ContractScenarios {
         for (int i = 0; i < 3; i++) {
             node.call("POST", "/cache/" + fresh("line"), "{'value':'v'}").is(200);
         }
+        String named = fresh("pages");
+        List<Long> numbers = List.of(0x9AL, 0x9BL, 0xFEL, 0xFFL);
+        numbers.forEach(key ->
+                nodes().library().cache(named, Codec.longs(), Codec.utf8()).put(key, "v"));
         Answer first = node.call("GET", "/cache?limit=2").is(200);
         assertEquals(2, first.body().path("lines").size());
-        Answer second =
-                node.call("GET", "/cache?limit=2&after=" + first.text("next")).is(200);
-        String last = first.body().at("/lines/1/key").asText();
-        assertTrue(second.body().at("/lines/0/key").asText().compareTo(last) > 0);
+        List<JsonNode> lines = new ArrayList<>();
+        for (Answer page = first; ; ) {
+            page.body().path("lines").forEach(lines::add);
+            assertTrue(lines.size() <= first.integer("size") + 100, "the pages go round in a circle");
+            if (!page.body().has("next")) {
+                break;
+            }
+            String after = URLEncoder.encode(page.text("next"), StandardCharsets.UTF_8);
+            page = node.call("GET", "/cache?limit=2&after=" + after).is(200);
+        }
+        List<String> keys = lines.stream()
+                .map(line -> line.path("key").asText())
+                .filter(key -> key.startsWith("line-"))
+                .toList();
+        assertEquals(3, keys.size());
+        assertEquals(keys.stream().sorted().toList(), keys);
+        assertEquals(
+                numbers.size(),
+                lines.stream()
+                        .filter(line -> line.path("cache").asText().equals(named) && line.has("key_base64"))
+                        .count());
         assertTrue(first.integer("size") >= 3 && first.integer("capacity") > 0);
     }
 

@@ -83,6 +83,16 @@ abstract class ContractTest {
     }
 
     @Test
+    void anEntryIsShownAndRemovedAndItsCacheEmptied() throws Exception {
+        new NamedCacheScenarios(nodes).anEntryIsShownAndRemovedAndItsCacheEmptied();
+    }
+
+    @Test
+    void keysAndValuesMayBeNumbersOrBytes() {
+        new NamedCacheScenarios(nodes).keysAndValuesMayBeNumbersOrBytes();
+    }
+
+    @Test
     void anAdministratorReleases() {
         locks.anAdministratorReleases();
     }

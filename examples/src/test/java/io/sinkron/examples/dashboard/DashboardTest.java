@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.sinkron.Bytes;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
+import io.sinkron.cache.CoherentCache;
 import io.sinkron.examples.server.ServerNode;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.EmbeddedCluster;
@@ -180,13 +181,15 @@ class DashboardTest {
             client.locks().lock("invoices", Duration.ofSeconds(30));
             browser.open("http://" + server.http() + "/#waits", WIDE);
             browser.awaitText("main", "invoices");
+            browser.awaitText("td", client.cluster().self() + "/");
             go("queues", "h1", "1 message in 1 queue");
             go("cluster", ".headline", "1 more member may fail");
             browser.awaitText("h1", "All 3 nodes are live");
             browser.awaitText(".client-list td", "admin");
             browser.awaitText("td.clients", "1");
             picture("client", WIDE);
-            go("cache", "h1", "at admin.");
+            go("cache", ".scope", "Reads and writes at admin.");
+            browser.awaitText(".scope", "leave out the hits of all other clients");
             // A client that moves to another member drops its copies.
             Browser.await("the client's copy", () -> {
                 client.cache().get(Bytes.utf8("greeting"));
@@ -365,6 +368,13 @@ class DashboardTest {
         kill("invoices", 60);
         kill("refunds", 5);
         open("queues/refunds", WIDE, ".queue h2", "refunds");
+        browser.awaitText(".headline", "65 dead letters wait in failed");
+        go(
+                "queues/failed",
+                ".queue .role",
+                "65 dead letters wait. This is the dead-letter queue of invoices, refunds.");
+        picture("dead-letter-queue", WIDE);
+        go("queues/refunds", ".queue h2", "refunds");
         browser.click(".stage.dead", "dead5");
         browser.awaitText("#details .reason", "card declined");
         assertEquals(bodies("refunds", 0, 5), browser.texts(BODIES));
@@ -383,6 +393,34 @@ class DashboardTest {
         picture("dead", NARROW);
         browser.click(PANEL_BUTTON, "Redrive all");
         awaitReady("invoices", 60);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {WIDE, NARROW})
+    void anEntryOfANamedCacheIsShownAndRemovedAndItsCacheEmptied(int width) throws Exception {
+        String name = "prices" + width;
+        CoherentCache<String, String> prices = nodes.library().cache(name, Codec.utf8(), Codec.utf8());
+        prices.put("<u>tea", "<u>0.01");
+        prices.put("..", "7.50");
+        open("cache", width, ".stored", name);
+        browser.click(".grid button", "<u>tea");
+        browser.awaitText("#details pre", "<u>0.01");
+        assertReadable();
+        picture("entry", width);
+        browser.click(PANEL_BUTTON, "Remove");
+        browser.click("dialog button", "Remove entry");
+        browser.awaitText("#notices", "Removed <u>tea from " + name);
+        assertEquals(Optional.empty(), prices.get("<u>tea"));
+
+        browser.click(".stored button", name);
+        browser.evaluate("all('[name=entry]')[0].value = '..'");
+        browser.click("form button", "Show entry");
+        browser.awaitText("#details pre", "7.50");
+        browser.click(PANEL_BUTTON, "✕");
+        browser.click("[data-key='/" + name + "'] button", "Empty");
+        browser.click("dialog button", "Empty cache");
+        browser.awaitText("#notices", "Emptied " + name);
+        assertEquals(Optional.empty(), prices.get(".."));
     }
 
     @Test

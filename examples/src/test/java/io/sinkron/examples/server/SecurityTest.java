@@ -200,6 +200,11 @@ class SecurityTest {
         assertEquals(200, status(0, "boss", "DELETE", "/locks/a", ""));
         assertEquals(403, status(0, "writer", "DELETE", "/ticks/a", ""));
         assertEquals(200, status(0, "boss", "DELETE", "/ticks/a", ""));
+        assertEquals(200, status(0, "reader", "GET", "/caches", ""));
+        for (String path : List.of("/caches/absent/entries", "/caches/absent/entries/a")) {
+            assertEquals(403, status(0, "writer", "DELETE", path, ""), path);
+            assertEquals(404, status(0, "boss", "DELETE", path, ""), path);
+        }
     }
 
     @Test

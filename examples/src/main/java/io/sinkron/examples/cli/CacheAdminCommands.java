@@ -1,0 +1,140 @@
+package io.sinkron.examples.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.PrintStream;
+import java.time.Instant;
+import org.jspecify.annotations.NullMarked;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands with which an operator looks into the named caches of applications, and repairs them. */
+@NullMarked
+final class CacheAdminCommands {
+    private CacheAdminCommands() {}
+
+    /** {@code cache list}. */
+    @Command(name = "list", description = "Prints the named caches with their sizes.")
+    static final class ListAll extends ReportingCommand {
+        ListAll(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            return api.call("GET", "/caches", null);
+        }
+
+        @Override
+        void print(JsonNode result, PrintStream out) {
+            Table table = new Table().row("CACHE", "ENTRIES", "BYTES", "MAX-STORED-BYTES", "EVICTIONS");
+            for (JsonNode cache : result.path("caches")) {
+                table.row(
+                        cache.path("name").asText(),
+                        cache.path("entries"),
+                        cache.path("bytes"),
+                        cache.path("max_stored_bytes").asText(),
+                        cache.path("evictions"));
+            }
+            table.print(out);
+            if (!result.path("complete").asBoolean()) {
+                out.println("There may be more: the cluster lists its 1,024 largest caches, from feature level 3 on.");
+            }
+        }
+    }
+
+    /** A command for one entry. */
+    private abstract static class OfEntry extends ReportingCommand {
+        @Parameters(index = "0", paramLabel = "CACHE", description = "The cache's name.")
+        String cache = "";
+
+        @Parameters(
+                index = "1",
+                paramLabel = "KEY",
+                description = "The key: its text, or its number if the cache's keys are longs.")
+        String key = "";
+
+        @Option(names = "--key-base64", description = "KEY is the base64 of the key's bytes.")
+        private boolean isBase64;
+
+        OfEntry(Streams streams) {
+            super(streams);
+        }
+
+        String path() {
+            return ApiClient.path(ApiClient.path("/caches/", cache, "/entries/"), key, "?base64=" + isBase64);
+        }
+    }
+
+    /** {@code cache show CACHE KEY}. */
+    @Command(name = "show", description = "Prints an entry of a named cache, as text or as base64.")
+    static final class Show extends OfEntry {
+        Show(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            return api.call("GET", path(), null);
+        }
+
+        @Override
+        void print(JsonNode entry, PrintStream out) {
+            JsonNode end = entry.path("expires_at_ms");
+            new Table()
+                    .row("cache", cache)
+                    .row("key", textOrBytes(entry, "key"))
+                    .row("version", entry.path("version"))
+                    .row("expires", end.isMissingNode() ? "never" : Instant.ofEpochMilli(end.asLong()))
+                    // Spring's entries end with a check of their type, which is written as white space.
+                    .row("value", textOrBytes(entry, "value").stripTrailing())
+                    .print(out);
+        }
+    }
+
+    /** {@code cache remove CACHE KEY}. */
+    @Command(name = "remove", description = "Removes an entry of a named cache at all nodes. Needs the role admin.")
+    static final class Remove extends OfEntry {
+        Remove(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            return api.call("DELETE", path(), null);
+        }
+
+        @Override
+        void print(JsonNode result, PrintStream out) {
+            out.println(
+                    result.path("deleted").asBoolean()
+                            ? "Removed the key " + quoted(key) + " from " + quoted(cache) + "."
+                            : "The cache " + quoted(cache) + " has no key " + quoted(key) + "; nothing was removed.");
+        }
+    }
+
+    /** {@code cache clear CACHE}. */
+    @Command(
+            name = "clear",
+            description = "Empties a named cache at all nodes, also of values that were put. Needs the role admin.")
+    static final class Clear extends ReportingCommand {
+        @Parameters(index = "0", paramLabel = "CACHE", description = "The cache's name.")
+        private String cache = "";
+
+        Clear(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            return api.call("DELETE", ApiClient.path("/caches/", cache, "/entries"), null);
+        }
+
+        @Override
+        void print(JsonNode result, PrintStream out) {
+            JsonNode entries = result.path("size").path("entries");
+            String had = ", which had " + Table.count(entries.asLong(), "entry", "entries") + " at its last count";
+            out.println("Emptied " + quoted(cache) + (entries.isMissingNode() ? "" : had) + ".");
+        }
+    }
+}

@@ -1,0 +1,150 @@
+package io.sinkron.examples.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.PrintStream;
+import org.jspecify.annotations.NullMarked;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** The commands with which an operator looks at locks and frees them. */
+@NullMarked
+final class LockAdminCommands {
+    private LockAdminCommands() {}
+
+    /** Returns how people know a holder: by its label, or else by its owner's name. */
+    private static String who(JsonNode holder) {
+        return holder.path("label").asText(holder.path("owner").asText());
+    }
+
+    /** {@code lock list [PREFIX]}. */
+    @Command(name = "list", description = "Prints the locks that are held or waited for.")
+    static final class ListAll extends ReportingCommand {
+        @Parameters(index = "0", arity = "0..1", paramLabel = "PREFIX", description = "How the names begin.")
+        private String prefix = "";
+
+        ListAll(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            return api.pages(ApiClient.path("/locks?limit=1000&prefix=", prefix, ""), "locks", Integer.MAX_VALUE);
+        }
+
+        @Override
+        void print(JsonNode result, PrintStream out) {
+            Table table = new Table().row("LOCK", "MODE", "HOLDERS", "WAITERS", "LONGEST-WAIT", "HELD-BY");
+            for (JsonNode lock : result.path("locks")) {
+                JsonNode first = lock.path("holders").path(0);
+                long longest = lock.findValues("waited_ms").stream()
+                        .mapToLong(JsonNode::asLong)
+                        .max()
+                        .orElse(-1);
+                table.row(
+                        lock.path("lock").asText(),
+                        lock.has("kept_ms") ? "kept" : first.path("mode").asText(),
+                        lock.path("holders").size(),
+                        lock.path("waiters").size(),
+                        longest < 0 ? "" : Table.time(longest),
+                        who(first));
+            }
+            table.print(out);
+        }
+    }
+
+    /** {@code lock show NAME}. */
+    @Command(name = "show", description = "Prints a lock's holders and waiters.")
+    static final class Show extends ReportingCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "The lock.")
+        private String name = "";
+
+        Show(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            return api.call("GET", ApiClient.path("/locks/", name, ""), null);
+        }
+
+        @Override
+        void print(JsonNode lock, PrintStream out) {
+            boolean isUsed =
+                    !lock.path("holders").isEmpty() || !lock.path("waiters").isEmpty();
+            if (lock.has("kept_ms")) {
+                out.println("The lock " + quoted(name) + " has no holder, and is kept for another "
+                        + Table.time(lock.path("kept_ms").asLong()) + " (holdAtLeast).");
+            } else if (!isUsed) {
+                out.println("The lock " + quoted(name) + " is free.");
+            }
+            if (isUsed) {
+                Table table = new Table().row("STATE", "MODE", "TOKEN", "WAITED", "LABEL", "OWNER", "SESSION");
+                lock.path("holders").forEach(holder -> row(table, "holds", holder, ""));
+                lock.path("waiters")
+                        .forEach(waiter -> row(
+                                table,
+                                "waits",
+                                waiter,
+                                Table.time(waiter.path("waited_ms").asLong())));
+                table.print(out);
+            }
+        }
+
+        private static void row(Table table, String state, JsonNode owner, String waited) {
+            table.row(
+                    state,
+                    owner.path("mode").asText(),
+                    owner.path("token").asText(),
+                    waited,
+                    owner.path("label").asText(),
+                    owner.path("owner").asText(),
+                    owner.path("session").asText());
+        }
+    }
+
+    /** {@code lock release NAME}. */
+    @Command(
+            name = "release",
+            description = "Takes a lock from its holders by force. They may still be at work. Needs the role admin.")
+    static final class Release extends ReportingCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "The lock.")
+        private String name = "";
+
+        private boolean wasKept;
+
+        Release(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            String path = ApiClient.path("/locks/", name, "");
+            JsonNode before = api.call("GET", path, null);
+            wasKept = before.has("kept_ms");
+            JsonNode result = api.callOnce("DELETE", path, null);
+            for (JsonNode released : result.path("released")) {
+                for (JsonNode holder : before.path("holders")) {
+                    if (holder.has("label")
+                            && holder.path("session").equals(released.path("session"))
+                            && holder.path("owner").equals(released.path("owner"))) {
+                        ((ObjectNode) released).set("label", holder.path("label"));
+                    }
+                }
+            }
+            return result;
+        }
+
+        @Override
+        void print(JsonNode result, PrintStream out) {
+            if (result.path("released").isEmpty()) {
+                out.println(
+                        "The lock " + quoted(name) + " had no holder" + (wasKept ? "; it is not kept any more." : "."));
+            }
+            for (JsonNode holder : result.path("released")) {
+                out.println("Took " + quoted(name) + " from " + quoted(who(holder)) + " in the session "
+                        + Table.printable(holder.path("session").asText()) + ".");
+            }
+        }
+    }
+}

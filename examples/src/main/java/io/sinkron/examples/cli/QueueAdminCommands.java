@@ -1,0 +1,289 @@
+package io.sinkron.examples.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.PrintStream;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands with which an operator looks at queues and repairs them. */
+@NullMarked
+final class QueueAdminCommands {
+    private static final String DEAD_REASON = "sinkron-dead-reason";
+    private static final String DEAD_QUEUE = "sinkron-dead-queue";
+
+    private QueueAdminCommands() {}
+
+    private static ObjectNode allQueues(ApiClient api) {
+        return api.pages("/queues?limit=1000", "queues", Integer.MAX_VALUE);
+    }
+
+    private static String deadLetterQueue(JsonNode queue) {
+        return queue.path("settings").path("dead_letter").asText("");
+    }
+
+    private static String messages(long count) {
+        return Table.count(count, "message", "messages");
+    }
+
+    /** A command for one queue. */
+    private abstract static class OfQueue extends ReportingCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "The queue.")
+        String name = "";
+
+        OfQueue(Streams streams) {
+            super(streams);
+        }
+
+        String path(String rest) {
+            return ApiClient.path("/queues/", name, rest);
+        }
+    }
+
+    /** {@code queue list}. */
+    @Command(name = "list", description = "Prints all queues with their numbers of messages.")
+    static final class ListAll extends ReportingCommand {
+        ListAll(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            return allQueues(api);
+        }
+
+        @Override
+        void print(JsonNode result, PrintStream out) {
+            Table table = new Table()
+                    .row("QUEUE", "READY", "DELAYED", "IN-FLIGHT", "DEAD", "OLDEST", "PAUSED", "DEAD-LETTER-QUEUE");
+            for (JsonNode queue : result.path("queues")) {
+                long oldest = queue.path("oldest_age_ms").asLong();
+                table.row(
+                        queue.path("queue").asText(),
+                        queue.path("ready"),
+                        queue.path("delayed"),
+                        queue.path("in_flight"),
+                        queue.path("dead"),
+                        oldest == 0 ? "" : Table.time(oldest),
+                        queue.path("paused").asBoolean() ? "yes" : "no",
+                        deadLetterQueue(queue));
+            }
+            table.print(out);
+        }
+    }
+
+    /** {@code queue stats NAME}. */
+    @Command(name = "stats", description = "Prints a queue's numbers and settings.")
+    static final class Stats extends OfQueue {
+        Stats(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            return api.call("GET", path(""), null);
+        }
+
+        @Override
+        void print(JsonNode result, PrintStream out) {
+            Table table = new Table();
+            for (JsonNode part : List.of(result, result.path("settings"))) {
+                part.properties().stream()
+                        .filter(field -> field.getValue().isValueNode())
+                        .forEach(field ->
+                                table.row(field.getKey(), field.getValue().asText("")));
+            }
+            table.print(out);
+        }
+    }
+
+    /** The states of a message that can be looked at. */
+    enum State {
+        READY,
+        DELAYED,
+        IN_FLIGHT
+    }
+
+    /** {@code queue peek NAME}. */
+    @Command(name = "peek", description = "Prints a queue's first messages without delivering them.")
+    static final class Peek extends OfQueue {
+        private static final int PAGE = 1_000;
+        private static final int SHOWN_CHARACTERS = 80;
+
+        @Option(names = "--state", paramLabel = "STATE", description = "ready, delayed or in-flight. Default: ready")
+        private State state = State.READY;
+
+        @Option(names = "--max", paramLabel = "N", description = "The most messages. Default: 20")
+        private int max = 20;
+
+        Peek(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            String query = "?state=" + state.name().toLowerCase(Locale.ROOT) + "&limit=" + Math.min(max, PAGE);
+            return api.pages(path("/messages" + query), "messages", max);
+        }
+
+        @Override
+        void print(JsonNode result, PrintStream out) {
+            boolean hasDead = result.findValue(DEAD_QUEUE) != null;
+            Table table = new Table();
+            List<String> head = new ArrayList<>(List.of("ID", "SENT", "DELIVERIES", "PRIORITY", "GROUP"));
+            head.addAll(hasDead ? List.of("FROM", "REASON", "BODY") : List.of("BODY"));
+            table.row(head.toArray());
+            for (JsonNode message : result.path("messages")) {
+                List<Object> row = new ArrayList<>(List.of(
+                        message.path("id").asText(),
+                        Instant.ofEpochSecond(message.path("enqueued_at_ms").asLong() / 1_000),
+                        message.path("deliveries"),
+                        message.path("priority"),
+                        message.path("group").asText()));
+                if (hasDead) {
+                    row.add(message.path("headers").path(DEAD_QUEUE).asText());
+                    row.add(cut(message.path("headers").path(DEAD_REASON).asText()));
+                }
+                row.add(cut(textOrBytes(message, "body")));
+                table.row(row.toArray());
+            }
+            table.print(out);
+            if (!result.path("complete").asBoolean()) {
+                out.println("There are more; raise --max.");
+            }
+        }
+
+        private static String cut(String text) {
+            return text.codePointCount(0, text.length()) <= SHOWN_CHARACTERS
+                    ? text
+                    : text.substring(0, text.offsetByCodePoints(0, SHOWN_CHARACTERS)) + "...";
+        }
+    }
+
+    /** {@code queue redrive NAME [ID…]}. */
+    @Command(
+            name = "redrive",
+            description = "Moves the ready messages of a dead-letter queue back, or those of any queue to another.")
+    static final class Redrive extends OfQueue {
+        @Parameters(index = "1..*", paramLabel = "ID", description = "Only the messages with these ids.")
+        private List<String> ids = new ArrayList<>();
+
+        @Option(
+                names = "--to",
+                paramLabel = "QUEUE",
+                description = "The queue that gets them. Default: the only queue whose dead letters go to NAME.")
+        private String to = "";
+
+        @Option(names = "--max", paramLabel = "N", description = "The most messages. Default: all")
+        private @Nullable Integer max;
+
+        Redrive(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            api.call("GET", path(""), null);
+            to = to.isEmpty() ? onlySource(api) : to;
+            ObjectNode body = ApiClient.body().put("to", to);
+            if (max != null) {
+                body.put("max", max);
+            }
+            if (!ids.isEmpty()) {
+                ids.forEach(body.putArray("ids")::add);
+            }
+            return api.callOnce("POST", path("/redrive"), body);
+        }
+
+        private String onlySource(ApiClient api) {
+            List<String> sources = new ArrayList<>();
+            for (JsonNode queue : allQueues(api).path("queues")) {
+                if (deadLetterQueue(queue).equals(name)) {
+                    sources.add(queue.path("queue").asText());
+                }
+            }
+            if (sources.size() != 1) {
+                throw new CommandFailure(quoted(name) + " takes the dead letters of "
+                        + Table.count(sources.size(), "queue", "queues") + "; name the target with --to");
+            }
+            return sources.get(0);
+        }
+
+        @Override
+        void print(JsonNode result, PrintStream out) {
+            // A server of release 0.3.0 doesn't tell the number.
+            String moved =
+                    result.has("redriven") ? messages(result.path("redriven").asLong()) : "messages";
+            out.println("Redrove " + moved + " from " + quoted(name) + " to " + quoted(to) + ".");
+            long moving = result.path("moving").asLong();
+            if (moving > 0) {
+                out.println("Still on the way, or waiting for room: " + messages(moving) + ".");
+            }
+        }
+    }
+
+    /** {@code queue purge NAME}. */
+    @Command(name = "purge", description = "Removes all messages of a queue for good, also those in flight.")
+    static final class Purge extends OfQueue {
+        Purge(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            api.call("GET", path(""), null);
+            return api.callOnce("DELETE", path("/messages"), null);
+        }
+
+        @Override
+        void print(JsonNode result, PrintStream out) {
+            out.println("Removed " + messages(result.path("purged").asLong()) + " from " + quoted(name) + ".");
+        }
+    }
+
+    /** {@code queue pause NAME}. */
+    @Command(name = "pause", description = "Stops a queue's deliveries. It still takes messages.")
+    static final class Pause extends OfQueue {
+        Pause(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            return api.call("POST", path("/pause"), null);
+        }
+
+        @Override
+        void print(JsonNode result, PrintStream out) {
+            out.println("Paused " + quoted(name) + ", with "
+                    + messages(result.path("ready").asLong()) + " ready and " + result.path("in_flight")
+                    + " in flight.");
+        }
+    }
+
+    /** {@code queue resume NAME}. */
+    @Command(name = "resume", description = "Lets a paused queue deliver again.")
+    static final class Resume extends OfQueue {
+        Resume(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            return api.call("POST", path("/resume"), null);
+        }
+
+        @Override
+        void print(JsonNode result, PrintStream out) {
+            out.println("Resumed " + quoted(name) + ", with "
+                    + messages(result.path("ready").asLong()) + " ready.");
+        }
+    }
+}

@@ -1,0 +1,205 @@
+package io.sinkron.examples.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sinkron.Codec;
+import io.sinkron.Sinkron;
+import io.sinkron.cache.CoherentCache;
+import io.sinkron.examples.testkit.LocalNodes;
+import io.sinkron.examples.testkit.Specification;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockRequest;
+import io.sinkron.queue.Message;
+import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.QueueSettings;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The commands with which an operator repairs a wrong cache entry, a stuck lock and a full dead-letter queue. */
+@Tag("slow")
+class RepairCommandsTest {
+    private static LocalNodes nodes;
+    private static Sinkron node;
+
+    @BeforeAll
+    static void start() throws Exception {
+        nodes = LocalNodes.start(1, new Specification());
+        node = nodes.library();
+    }
+
+    @AfterAll
+    static void stop() {
+        nodes.close();
+    }
+
+    /** Runs a command line whose words have no spaces; returns its output, or its complaint if it must fail. */
+    private static String run(int status, String line) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        ByteArrayOutputStream err = new ByteArrayOutputStream();
+        int actual = Cli.run(
+                line.split(" "),
+                Map.of("SINKRON_URL", nodes.node(0).url()),
+                new PrintStream(out, true, StandardCharsets.UTF_8),
+                new PrintStream(err, true, StandardCharsets.UTF_8));
+        assertEquals(status, actual, () -> err.toString(StandardCharsets.UTF_8));
+        return (status == 0 ? out : err).toString(StandardCharsets.UTF_8);
+    }
+
+    private static void assertPrints(String line, String... expected) {
+        assertLinesMatch(List.of(expected), run(0, line).lines().toList());
+    }
+
+    private static JsonNode json(String line) throws IOException {
+        return new ObjectMapper().readTree(run(0, line + " --json"));
+    }
+
+    private static void awaitEndOf(Callable<Boolean> condition) throws Exception {
+        long end = System.nanoTime() + Duration.ofMinutes(1).toNanos();
+        while (condition.call()) {
+            assertTrue(System.nanoTime() - end < 0, "the condition has lasted for a minute");
+            Thread.sleep(20);
+        }
+    }
+
+    @Test
+    void aWrongEntryIsFoundAndRemoved() throws Exception {
+        CoherentCache<String, String> products = node.cache("products", Codec.utf8(), Codec.utf8());
+        products.put("tea", "0.01\u001b[2J");
+        products.put("coffee", "7.50");
+        assertPrints(
+                "cache show products tea",
+                "cache    products",
+                "key      tea",
+                "version  \\d+",
+                "expires  never",
+                "value    0.01\\u001b[2J");
+        assertEquals(
+                "7.50",
+                json("cache show products Y29mZmVl --key-base64").path("value").asText());
+        assertPrints("cache remove products tea", "Removed the key 'tea' from 'products'.");
+        assertEquals(Optional.empty(), products.get("tea"));
+        assertPrints("cache remove products tea", "The cache 'products' has no key 'tea'; nothing was removed.");
+        assertTrue(run(1, "cache remove prodcuts tea").contains("No cache has the name 'prodcuts'"));
+
+        awaitEndOf(() -> json("cache list").at("/caches/0/entries").asInt() != 1);
+        assertPrints("cache list", "CACHE +ENTRIES +BYTES +MAX-STORED-BYTES +EVICTIONS", "products +1 +\\d+ +- +0");
+        assertPrints("cache clear products", "Emptied 'products', which had 1 entry at its last count.");
+        assertEquals(Optional.empty(), products.get("coffee"));
+    }
+
+    @Test
+    void aStuckLockIsFoundAndReleased() throws Exception {
+        LockRequest request = LockRequest.exclusive("jobs/a+b");
+        LockHandle stuck = node.locks().lock(request.label("export"));
+        CompletableFuture<LockHandle> next =
+                node.locks().lockAsync(request.label("import").maxWait(Duration.ofMinutes(5)));
+        awaitEndOf(() -> json("lock show jobs/a+b").path("waiters").isEmpty());
+        assertPrints(
+                "lock list jobs/a+",
+                "LOCK +MODE +HOLDERS +WAITERS +LONGEST-WAIT +HELD-BY",
+                "jobs/a\\+b +exclusive +1 +1 +\\d+m?s +export");
+        assertPrints(
+                "lock show jobs/a+b",
+                "STATE +MODE +TOKEN +WAITED +LABEL +OWNER +SESSION",
+                "holds +exclusive +" + stuck.fencingToken() + " +- +export +thread-\\d+ +\\w+",
+                "waits +exclusive +- +\\d+m?s +import +request-\\d+ +\\w+");
+        assertPrints("lock release jobs/a+b", "Took 'jobs/a\\+b' from 'export' in the session \\w+\\.");
+        next.join().close();
+        assertPrints("lock show jobs/a+b", "The lock 'jobs/a+b' is free.");
+        assertPrints("lock release jobs/a+b", "The lock 'jobs/a+b' had no holder.");
+    }
+
+    @Test
+    void deadLettersAreFoundRedrivenAndPurged() throws Exception {
+        MessageQueue<String> mails = node.queue("mails", Codec.utf8());
+        mails.configure(QueueSettings.defaults().deadLetterQueue("mails-dead"));
+        mails.sendAll(Collections.nCopies(4, Message.of("two\nlines")));
+        mails.receive(4, Duration.ZERO).forEach(mail -> mail.reject("bounced"));
+        awaitEndOf(() -> json("queue stats mails").path("moving").asInt() > 0);
+        assertLinesMatch(
+                List.of(
+                        "QUEUE +READY +DELAYED +IN-FLIGHT +DEAD +OLDEST +PAUSED +DEAD-LETTER-QUEUE",
+                        "mails +0 +0 +0 +4 +- +no +mails-dead",
+                        "mails-dead +4 +0 +0 +0 +\\S+ +no +-"),
+                run(0, "queue list").lines().limit(3).toList());
+        assertPrints("queue stats mails", "queue +mails", ">> numbers >>", "dead_letter +mails-dead", ">> settings >>");
+        assertPrints(
+                "queue peek mails-dead --max 1",
+                "ID +SENT +DELIVERIES +PRIORITY +GROUP +FROM +REASON +BODY",
+                "\\S+ +\\S+Z +0 +4 +- +mails +bounced +two\\\\nlines",
+                "There are more; raise --max.");
+
+        assertPrints("queue pause mails", "Paused 'mails', with 0 messages ready and 0 in flight.");
+        String id = json("queue peek mails-dead").at("/messages/3/id").asText();
+        assertTrue(
+                run(0, "queue redrive mails-dead " + id).startsWith("Redrove 1 message from 'mails-dead' to 'mails'."));
+        assertEquals(
+                2, json("queue redrive mails-dead --max 2").path("redriven").asInt());
+        assertTrue(run(1, "queue redrive mails").contains("dead letters of 0 queues; name the target with --to"));
+        awaitEndOf(() -> mails.stats().ready() < 3
+                || json("queue stats mails-dead").path("moving").asInt() > 0);
+        assertPrints("queue purge mails-dead", "Removed 1 message from 'mails-dead'.");
+        assertEquals(List.of(), mails.receive(4, Duration.ZERO));
+        assertPrints("queue resume mails", "Resumed 'mails', with 3 messages ready.");
+        assertEquals(3, mails.receive(4, Duration.ZERO).size());
+        assertEquals(
+                3, json("queue peek mails --state in-flight").path("messages").size());
+        assertTrue(run(1, "queue purge mials").contains("no-such-queue"));
+    }
+
+    @Test
+    void peekReadsAsManyPagesAsItNeeds() throws Exception {
+        MessageQueue<String> queue = node.queue("various", Codec.utf8());
+        queue.sendAll(Collections.nCopies(1_000, Message.of("m")));
+        queue.sendAll(Collections.nCopies(3, Message.of("m")));
+        JsonNode some = json("queue peek various --max 1002");
+        assertEquals(1_002, some.path("messages").size());
+        assertFalse(some.path("complete").asBoolean());
+        assertTrue(json("queue peek various --max 2000").path("complete").asBoolean());
+        assertTrue(run(1, "queue peek various --max 0").contains("limit"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "qeueu list, queue",
+        "queue lst, list",
+        "queue redirve mails-dead, redrive",
+        "lock rel orders, release",
+        "queue list --jsno, --json",
+        "queue list -json, --json",
+        "queue peek --url http://a:1 --stat=ready mails, --state",
+        "server --data-dri /tmp/x, --data-dir",
+        "migrate n1=a --old-jra b, --old-jar"
+    })
+    void aMistypedWordSuggestsTheRightOne(String line, String meant) {
+        String complaint = run(2, line);
+        assertTrue(complaint.strip().endsWith("; did you mean '" + meant + "'?"), complaint);
+        assertEquals(1, complaint.lines().count());
+    }
+
+    @Test
+    void aWordThatResemblesNothingSuggestsNothing() {
+        assertFalse(run(2, "queue frobnicate").contains("did you mean"));
+        assertFalse(run(2, "queue stats").contains("did you mean"));
+    }
+}
