@@ -31,6 +31,21 @@ final class DefaultTransport {
     }
 
     /**
+     * Returns a new Netty transport for a client.
+     *
+     * @throws IllegalArgumentException if that module is not on the path, or if an address has no port
+     */
+    static Transport toReach(Collection<String> servers) {
+        for (String address : servers) {
+            if (!address.matches(".+:\\d+")) {
+                throw new IllegalArgumentException("'" + address + "' in servers is not of the form host:port, as"
+                        + " 10.0.0.1:7401 is. For another kind of address, call transport(…)");
+            }
+        }
+        return create().orElseThrow(() -> new IllegalArgumentException("a client needs a transport: " + ADVICE));
+    }
+
+    /**
      * Refuses the URLs of the HTTP API, which are easily mistaken for the members' addresses.
      *
      * @throws IllegalArgumentException for such a URL

@@ -456,10 +456,7 @@ public final class Sinkron implements AutoCloseable {
                 Optional.ofNullable(transport).ifPresent(EventLoop::close);
                 throw refused;
             }
-            return Optional.ofNullable(transport)
-                    .or(DefaultTransport::create)
-                    .orElseThrow(() ->
-                            new IllegalArgumentException("a client needs a transport: " + DefaultTransport.ADVICE));
+            return transport == null ? DefaultTransport.toReach(servers) : transport;
         }
     }
 
