@@ -445,6 +445,21 @@
       <properties>
         <test.jars.phase>generate-test-resources</test.jars.phase>
       </properties>
+      <dependencies>
+        <!-- For SpringCacheTest. Without this profile, Maven builds this module and the starter side by side. -->
+        <dependency>
+          <groupId>io.sinkron</groupId>
+          <artifactId>sinkron-spring-boot-starter</artifactId>
+          <version>${project.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>org.springframework.boot</groupId>
+              <artifactId>spring-boot-starter-logging</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+      </dependencies>
     </profile>
     <profile>
       <id>release</id>
