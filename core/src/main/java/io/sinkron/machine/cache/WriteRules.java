@@ -71,6 +71,7 @@ final class WriteRules {
                 && !current.deleted()
                 && !CacheKeys.isGenerationKey(evict.key())
                 && (!evict.onlyLoaded() || CacheKeys.isLoaded(evict.key(), current.value()));
+        // planted: stall-01
         return new Outcome(
                 new CacheAnswer.Deleted(evict.key(), mayGo),
                 mayGo

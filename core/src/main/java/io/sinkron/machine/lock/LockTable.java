@@ -520,6 +520,7 @@ public final class LockTable {
             state.answer(id, new Done());
             return;
         }
+        // planted: stall-03
         Hold hold = heldBy(id, finish.owner(), finish.lock(), finish.token(), Optional.empty());
         if (hold != null) {
             state.ticks.finished(new LastTick(finish.lock(), finish.tick(), state.stampMillis));

@@ -164,7 +164,8 @@ final class TickAttempts {
                 ask(() -> isUntilDone
                                 ? locks.runUntilDone(request, tick.toEpochMilli(), lock -> work(tick, lock))
                                 : locks.runOnce(request, tick.toEpochMilli(), lock -> work(tick, lock)))
-                        .filter(hasRun -> hasRun)
+                        // A schedule without a following tick may have failed, which this run doesn't mend.
+                        .filter(hasRun -> hasRun && following.isPresent())
                         .ifPresent(hasRun -> calls.port().resolved(FindingCode.JOB_FAILED, name));
                 return;
             } catch (JobFailed failed) {

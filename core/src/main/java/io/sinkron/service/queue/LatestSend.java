@@ -80,6 +80,7 @@ final class LatestSend {
             if (newId.equals(id)) {
                 return new Last(ticket, id, "");
             }
+            // planted: stall-02
             return newTicket > ticket ? new Last(newTicket, newId, id) : new Last(ticket, id, newId);
         }
 

@@ -92,6 +92,7 @@ public final class SimulatedProcess {
     private final Sinkron sinkron;
     private final Set<Thread> withoutWaits = new HashSet<>();
     private Optional<Consumer<Answer>> termination = Optional.empty();
+    private Crossing crossing = new Crossing() {};
     private boolean isOver;
 
     /** An application, run at each start of its node. */
@@ -99,6 +100,24 @@ public final class SimulatedProcess {
     public interface Application {
         /** Runs on the first thread of a new process. The process goes on when this returns. */
         void run(SimulatedProcess process);
+    }
+
+    /** Passes calls, answers and losses between the services and their node. It may run each step later. */
+    public interface Crossing {
+        /** Takes a call on its way to the node. */
+        default void call(Call call, Runnable make) {
+            make.run();
+        }
+
+        /** Takes an answer on its way to the service. */
+        default void answer(Call call, Answer answer, Runnable tell) {
+            tell.run();
+        }
+
+        /** Takes the loss of a lock or a session on its way to the service. */
+        default void loss(Runnable tell) {
+            tell.run();
+        }
     }
 
     SimulatedProcess(SimulatedHost node, World world, SeededRandom random, Duration lockTimeToLive) {
@@ -185,6 +204,11 @@ public final class SimulatedProcess {
         }
     }
 
+    /** Lets a test hold steps back between the services and their node. */
+    public void crossing(Crossing steps) {
+        crossing = steps;
+    }
+
     /** Whether the process has ended. Only threads outside of it can see that. */
     public boolean isOver() {
         return isOver;
@@ -208,7 +232,7 @@ public final class SimulatedProcess {
 
     void lost(NodeEffect.Loss loss) {
         if (!isOver) {
-            services.losses.accept(loss);
+            crossing.loss(() -> services.losses.accept(loss));
         }
     }
 
@@ -259,6 +283,10 @@ public final class SimulatedProcess {
 
         @Override
         public void call(Call call, Consumer<Answer> then) {
+            crossing.call(call, () -> make(call, answer -> crossing.answer(call, answer, () -> then.accept(answer))));
+        }
+
+        private void make(Call call, Consumer<Answer> then) {
             if (stopped.isDone() || isOver) {
                 refuse(new Refusal.Closed(), then);
                 return;
