@@ -7,9 +7,11 @@ import io.sinkron.Refusal;
 import io.sinkron.ServiceKind;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus;
+import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.node.Call;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.spi.Adapter;
+import io.sinkron.spi.QueueAnswer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -41,6 +43,9 @@ public final class Findings {
 
     /** They are part of every status that a client gets. */
     private static final int MAX_FOR_CLIENTS = 8;
+
+    /** The codes of the refusals that say that the cluster didn't serve. */
+    private static final Set<String> FAILURES = Set.of("unavailable", "outcome-unknown");
 
     private static final long MEBIBYTE = 1 << 20;
 
@@ -119,10 +124,11 @@ public final class Findings {
 
     /** Takes the end of a call of this process. A full state and a full lock table have findings of their own. */
     public void callEnded(Call call, long madeNanos, Answer answer) {
-        if (answer instanceof Refusal.Unavailable
-                || answer instanceof Refusal.OutcomeUnknown
-                || answer instanceof Refusal.Overloaded) {
-            failingCalls.failed(call.service(), (Refusal) answer, madeNanos, clock.getAsLong());
+        boolean hasOwnFinding = answer instanceof Refusal.StateFull
+                || answer instanceof QueueAnswer.StateFull
+                || answer instanceof LockAnswer.TooMany;
+        if (answer instanceof Refusal refusal && !hasOwnFinding && FAILURES.contains(refusal.code())) {
+            failingCalls.failed(call.service(), refusal, madeNanos, clock.getAsLong());
         }
     }
 

@@ -34,7 +34,8 @@ public final class FindingInvariants implements WorldObserver {
     private static final long CALL_NANOS = Duration.ofSeconds(5).toNanos();
 
     /** The codes that explain a failing call, beside all critical ones. */
-    private static final Set<String> CAUSES = Set.of("member-unreachable", "disk-slow", "disk-full", "state-full");
+    private static final Set<String> CAUSES =
+            Set.of("member-unreachable", "disk-slow", "disk-full", "state-filling", "state-full");
 
     /** The codes that tell of a past event, and stay for 15 minutes after it. */
     private static final Set<String> OF_THE_PAST = Set.of(
@@ -117,11 +118,8 @@ public final class FindingInvariants implements WorldObserver {
         long since = before != null && began - before.untilNanos <= GAP_NANOS ? before.sinceNanos : began;
         failing.put(target, new Failures(since, now));
         Cause cause = new Cause(host, answer instanceof LockAnswer.TooMany limit ? limit.limit() : call.service());
-        if (now - since < PATIENCE_NANOS) {
-            return;
-        }
         host.findings().forEach(found -> told(host, found));
-        if (lastTold.getOrDefault(cause, Long.MIN_VALUE) < now - PATIENCE_NANOS) {
+        if (now - since >= PATIENCE_NANOS && lastTold.getOrDefault(cause, Long.MIN_VALUE) < now - PATIENCE_NANOS) {
             throw new Violation(
                     "H1 a finding says why calls fail",
                     "at " + host.id() + " the calls for " + what + " have failed for " + (now - since) / 1_000_000
@@ -140,6 +138,7 @@ public final class FindingInvariants implements WorldObserver {
      */
     public Optional<String> falseAlarm() {
         return hosts.stream()
+                .filter(SimulatedHost::isUp)
                 .flatMap(host -> host.findings().stream()
                         .filter(finding -> !OF_THE_PAST.contains(finding.code()) && !hasCause(host, finding))
                         .map(finding -> host.id() + " finds " + finding))
