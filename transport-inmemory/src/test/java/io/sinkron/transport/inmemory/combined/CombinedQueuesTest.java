@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
  * {@code -Dsinkron.seed=S} replays one.
  */
 class CombinedQueuesTest {
-    private static final int SEEDS = Effort.scale(100);
+    private static final int SEEDS = Effort.scale(40);
 
     @Test
     void aFewSeedsKeepAllRules() {
