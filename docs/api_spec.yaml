@@ -1199,7 +1199,7 @@ paths:
     delete:
       tags: [queues]
       operationId: purge
-      summary: Removes all messages, ready, delayed and in flight, but for those on their way to another queue.
+      summary: Removes all messages that are ready, delayed or in flight, and the leaving ones that their target refuses.
       responses:
         '200':
           description: How many were removed.
