@@ -16,6 +16,9 @@ record CacheKey(String text, long fields) {
     static final long NO_FIELDS = 0;
 
     static CacheKey of(Object key) {
+        if (key instanceof Long || key instanceof Integer) {
+            return new CacheKey(key.toString(), NO_FIELDS);
+        }
         Texts texts = new Texts();
         String text = KeyText.of(key, texts);
         if (texts.isComplete) {

@@ -55,7 +55,11 @@ final class KeyFields implements KeyText.Parts {
 
     /** Returns whether an object that isn't equal to this one may have the same usual text. */
     static boolean hidesState(Object part) {
-        if (part instanceof String || part instanceof Long || part instanceof Enum || KeyText.isContainer(part)) {
+        if (part instanceof String
+                || part instanceof Long
+                || part instanceof Integer
+                || part instanceof Enum
+                || KeyText.isContainer(part)) {
             return false;
         }
         return !ValueFields.isOfJdk(part.getClass())

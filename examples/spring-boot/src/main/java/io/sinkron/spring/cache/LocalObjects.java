@@ -22,7 +22,7 @@ final class LocalObjects {
 
     private static final int TOKEN_BYTES = 1 + Long.BYTES;
 
-    private final ConcurrentLruCache<CacheKey, AtomicReference<@Nullable Kept>> objects;
+    private final ConcurrentLruCache<Object, AtomicReference<@Nullable Kept>> objects;
 
     private record Kept(long basis, @Nullable Object value) implements Cache.ValueWrapper {
         @Override
@@ -60,18 +60,23 @@ final class LocalObjects {
     /** Returns the key's object if it is valid for this entry. */
     Cache.@Nullable ValueWrapper find(CacheKey key, CacheEntry<Bytes> entry) {
         // The map makes a place for each key that it is asked for, and shared values need none.
-        Kept kept = isToken(entry.value()) || objects.contains(key)
-                ? objects.get(key).get()
+        Kept kept = isToken(entry.value()) || objects.contains(place(key))
+                ? objects.get(place(key)).get()
                 : null;
         return kept != null && kept.basis() == basis(entry) ? kept : null;
     }
 
     void keep(CacheKey key, long basis, @Nullable Object value) {
-        objects.get(key).set(new Kept(basis, value));
+        objects.get(place(key)).set(new Kept(basis, value));
     }
 
     void forget(CacheKey key) {
-        objects.remove(key);
+        objects.remove(place(key));
+    }
+
+    /** Most keys are told apart by their text, which a hit finds faster than the record around it. */
+    private static Object place(CacheKey key) {
+        return key.fields() == CacheKey.NO_FIELDS ? key.text() : key;
     }
 
     void clear() {
