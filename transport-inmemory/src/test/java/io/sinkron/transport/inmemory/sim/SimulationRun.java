@@ -11,6 +11,7 @@ import io.sinkron.transport.inmemory.sim.fault.PlannedFault;
 import io.sinkron.transport.inmemory.sim.fault.SeededCluster;
 import io.sinkron.transport.inmemory.sim.invariant.CacheInvariants;
 import io.sinkron.transport.inmemory.sim.invariant.ClockInvariants;
+import io.sinkron.transport.inmemory.sim.invariant.FindingInvariants;
 import io.sinkron.transport.inmemory.sim.invariant.RaftInvariants;
 import io.sinkron.transport.inmemory.sim.invariant.RaftSightings;
 import io.sinkron.transport.inmemory.sim.workload.ApplicationWorkload;
@@ -25,6 +26,7 @@ import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
 import io.sinkron.transport.inmemory.sim.world.Violation;
 import io.sinkron.transport.inmemory.sim.world.World;
 import io.sinkron.transport.inmemory.sim.world.WorldObserver;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -39,6 +41,8 @@ import java.util.function.Supplier;
 final class SimulationRun {
     /** So near to the others a node that was replaced has to come before it's counted on. */
     private static final long CAUGHT_UP_ENTRIES = 64;
+
+    private static final long FINDINGS_END_NANOS = Duration.ofSeconds(150).toNanos();
 
     private final SimulationPlan plan;
     private final SeededRandom seed;
@@ -121,6 +125,7 @@ final class SimulationRun {
                 new CacheInvariants(parts.members()),
                 new ClockInvariants(
                         parts.members(), parts.scheduler(), chosenFaults.nodes().maxRatePpm()),
+                new FindingInvariants(parts.scheduler(), true),
                 new AuditFindings(marks),
                 new Sightings(marks),
                 new RaftSightings(marks));
@@ -168,6 +173,7 @@ final class SimulationRun {
                 recover();
                 workloads.forEach(Workload::check);
                 raft.compareStates(machines());
+                awaitNoFindings();
             }
         } catch (Violation violation) {
             throw new SimulationFailure(
@@ -189,6 +195,7 @@ final class SimulationRun {
     private void begin() {
         faults.start(decisions.faults());
         cluster.start();
+        observer(FindingInvariants.class).watch(cluster.hosts());
         for (Workload workload : workloads) {
             workload.start(new ClientSide(world, nodes, cluster.clients(), seed.split(workload.name())));
         }
@@ -280,6 +287,15 @@ final class SimulationRun {
                             + whatIsMissing().orElseThrow());
         }
         recorder.marks().reached("healed");
+    }
+
+    /** A finding ends with its cause. The slowest is that of a failed snapshot, which is tried again after a minute. */
+    private void awaitNoFindings() {
+        FindingInvariants findings = observer(FindingInvariants.class);
+        if (!cluster.runUntil(() -> findings.falseAlarm().isEmpty(), FINDINGS_END_NANOS)) {
+            throw new Violation(
+                    "H2 a healed cluster has no finding", findings.falseAlarm().orElseThrow());
+        }
     }
 
     private Optional<String> whatIsMissing() {

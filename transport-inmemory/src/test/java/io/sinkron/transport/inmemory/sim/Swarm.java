@@ -106,6 +106,8 @@ final class Swarm {
         SeededRandom delays = random.split("delays");
         means.put(FaultKind.LATE, delays.chance(0.4) ? delays.nextLong(1_000, 8_000) * MILLI : 0);
         means.put(FaultKind.STEP_PAUSE, delays.chance(0.4) ? delays.nextLong(1_000, 8_000) * MILLI : 0);
+        SeededRandom hangs = random.split("hanging disks");
+        means.put(FaultKind.DISK_HANG, hangs.chance(0.25) ? hangs.nextLong(15_000, 60_000) * MILLI : 0);
         return means;
     }
 
