@@ -21,7 +21,8 @@ final class Guarantees {
 
     private static final String SUMMARY = "What an application can rely on";
     private static final Pattern SOURCES = Pattern.compile("<!-- see ([a-z0-9 -]+) -->");
-    private static final Set<String> SECTIONS_WITHOUT_PROMISES = Set.of(SUMMARY, "What is not promised", "Limits");
+    private static final Set<String> SECTIONS_WITHOUT_PROMISES =
+            Set.of("When a client cannot learn an outcome", SUMMARY, "What is not promised", "Limits");
     private static final Pattern PROMISE = Pattern.compile("(.*?)<!-- ([a-z0-9-]+) -->", Pattern.DOTALL);
     private static final Pattern ITEM = Pattern.compile("^- ", Pattern.MULTILINE);
 
