@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.sinkron.Codec;
 import io.sinkron.FreePorts;
+import io.sinkron.cache.CoherentCache;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
 import io.sinkron.examples.testkit.EmbeddedCluster;
@@ -17,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
@@ -72,6 +75,22 @@ class ServerAsClientTest {
         return ok(method, path, null);
     }
 
+    private void namedCaches(CoherentCache<String, String> products) throws InterruptedException {
+        products.putAll(Map.of("tea", "0.01", "coffee", "7.50"));
+        await(
+                "the cache is listed",
+                () -> !ok("GET", "/caches").body().path("caches").isEmpty());
+        assertEquals(products.config().format(), ok("GET", "/caches/products").text("format"));
+        assertEquals("0.01", ok("GET", "/caches/products/entries/tea").text("value"));
+        assertTrue(ok("DELETE", "/caches/products/entries/tea")
+                .body()
+                .path("deleted")
+                .asBoolean());
+        assertEquals(Optional.empty(), products.get("tea"));
+        ok("DELETE", "/caches/products/entries");
+        assertEquals(Optional.empty(), products.get("coffee"));
+    }
+
     private int clients() {
         return ok("GET", "/cluster").body().findValues("clients").stream()
                 .mapToInt(JsonNode::asInt)
@@ -105,6 +124,7 @@ class ServerAsClientTest {
             assertTrue(ok("DELETE", "/ticks/billing").body().path("deleted").asBoolean());
             queues();
             cache();
+            namedCaches(cluster.member().cache("products", Codec.utf8(), Codec.utf8()));
             cluster();
 
             Set<String> missing = new TreeSet<>(specification.operations());
