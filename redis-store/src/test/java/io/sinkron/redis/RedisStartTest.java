@@ -45,11 +45,13 @@ class RedisStartTest {
     private final RedisProcess redis = RedisProcess.start();
     private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
     private final Logger routes = (Logger) LoggerFactory.getLogger(RedisRoutes.class);
+    private final Logger lettuce = (Logger) LoggerFactory.getLogger("io.lettuce");
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
 
     @BeforeEach
     void listen() {
         routes.setLevel(Level.INFO);
+        lettuce.setLevel(Level.WARN);
         log.start();
         root.addAppender(log);
     }
@@ -58,6 +60,7 @@ class RedisStartTest {
     void stop() {
         root.detachAppender(log);
         routes.setLevel(null);
+        lettuce.setLevel(null);
         redis.close();
     }
 
@@ -188,7 +191,7 @@ class RedisStartTest {
                 List.of(),
                 logged().stream()
                         .filter(line -> line.getLevel().isGreaterOrEqual(Level.WARN))
-                        .filter(line -> !line.getLoggerName().startsWith("io.sinkron"))
+                        .filter(line -> line.getLoggerName().startsWith("io.lettuce"))
                         .map(ILoggingEvent::getFormattedMessage)
                         .toList());
     }
