@@ -53,6 +53,7 @@ final class CacheRaces {
                 case INVALIDATE_ALL -> cache.invalidateAll();
                 case EVICT -> {
                     cache.put(KEY, RIVALS);
+                    race.rivalHasActed();
                     // Each look at the entry makes it stay longer, so the looks grow rare.
                     int fillers = 0;
                     do {

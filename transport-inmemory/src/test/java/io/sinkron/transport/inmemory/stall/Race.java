@@ -68,6 +68,11 @@ final class Race {
         await(gate.reached(where));
     }
 
+    /** Notes that the rival has changed something, although it may go on beyond the stall. */
+    void rivalHasActed() {
+        hasRivalActed = true;
+    }
+
     /** Notes that the rival has done what the call must not undo, and lets it wait for the end of the call. */
     void rivalAwaitsCall() {
         hasRivalActed = true;

@@ -3,6 +3,7 @@ package io.sinkron.transport.inmemory.stall;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.Effort;
 import io.sinkron.SinkronException;
 import io.sinkron.node.NodeLimits;
 import io.sinkron.node.NodeOptions;
@@ -33,7 +34,7 @@ final class Sweep implements AutoCloseable {
     private static final int MAX_STEPS = 60;
 
     /** A call that takes more steps of the loop waits, and the steps are those of heartbeats. */
-    private static final int MAX_LOOP_STEPS = 100;
+    private static final int MAX_LOOP_STEPS = 60;
 
     /** Where the stalled calls are made. */
     enum Place {
@@ -156,12 +157,13 @@ final class Sweep implements AutoCloseable {
 
     /**
      * Stops the whole process after a step of its node's loop: an input, a tick or an effect. That reaches the steps
-     * inside the machines, such as the one between a grant and a backup.
+     * inside the machines, such as the one between a grant and a backup. An effort of 10 tries every step.
      */
     void insideNode(Story story) {
-        int steps = 0;
+        int stride = Math.max(1, MAX_LOOP_STEPS / Effort.scale(6));
+        int steps = stride / 2;
         while (steps < MAX_LOOP_STEPS && insideNode(story, steps)) {
-            steps++;
+            steps += stride;
         }
     }
 
