@@ -38,18 +38,20 @@ public class SinkronException extends RuntimeException {
 
     /** Creates the exception of a refusal, with the findings that may be its cause at the end of the message. */
     SinkronException(Refusal refusal, List<Finding> causes) {
-        super(Objects.requireNonNull(refusal, "refusal").detail() + describe(causes));
+        super(Objects.requireNonNull(refusal, "refusal").detail() + describe(causes, refusal.detail()));
         this.refusal = refusal;
         this.code = refusal.code();
         this.effect = refusal.effect();
         this.isRetryable = refusal.isRetryable();
     }
 
-    private static String describe(List<Finding> causes) {
+    /** A message that the refusal's text has already is not repeated. */
+    private static String describe(List<Finding> causes, String detail) {
         return causes.isEmpty()
                 ? ""
                 : causes.stream()
-                        .map(cause -> "[" + cause.code() + "] " + cause.message())
+                        .map(cause -> "[" + cause.code() + "]"
+                                + (detail.contains(cause.message()) ? "" : " " + cause.message()))
                         .collect(Collectors.joining(". ", ". This node finds: ", ""));
     }
 

@@ -265,7 +265,7 @@ class HealthPromisesTest {
             calls.forEach((name, call) -> {
                 SinkronException failed = assertThrows(
                         SinkronException.class, () -> three.run(node, () -> call.accept(three.node(node))), name);
-                String cause = node == client ? "[no-member] " : "[no-leader] no leader is known; these voters";
+                String cause = node == client ? "[no-member]" : "[no-leader] no leader is known; these voters";
                 String begin = failed.refusal().detail() + ". This node finds: " + cause;
                 assertTrue(failed.getMessage().startsWith(begin), name + ": " + failed.getMessage());
             });
