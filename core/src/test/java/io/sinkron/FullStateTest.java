@@ -41,7 +41,8 @@ class FullStateTest {
                     full,
                     assertThrows(StateFullException.class, () -> photos.put("l", new byte[10])),
                     assertThrows(
-                            StateFullException.class, () -> node.queues().configure("new", QueueSettings.defaults())));
+                            StateFullException.class,
+                            () -> node.queue("new", Codec.utf8()).configure(QueueSettings.defaults())));
             for (SinkronException refusal : refusals) {
                 String expected = ".*The state holds messages 8[0-9.]+ KiB, caches 98.[0-9] KiB, queues .*; largest: "
                         + "queue 'jobs.u000aERROR' 8[0-9.]+ KiB, queue 'mails' [0-9.]+ KiB, cache 'photos' 98.[0-9] KiB";

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * <pre>{@code
  * QueueService queues = node.queues();
- * queues.configure("refunds", QueueSettings.defaults().deadLetterQueue("refunds-failed"));
+ * queues.pause("refunds");
  * queues.redrive("refunds-failed", "refunds", 0);           // once the cause is mended
  * }</pre>
  *
@@ -50,7 +50,9 @@ public interface QueueService {
      * @param queue 1 to 512 bytes of UTF-8, without braces
      * @param settings all settings; each that isn't set has its default
      * @return the settings now in force
+     * @deprecated use {@link MessageQueue#configure}; a queue of {@link io.sinkron.Codec#bytes} fits any messages
      */
+    @Deprecated(since = "0.4.0")
     QueueSettings configure(String queue, QueueSettings settings);
 
     /**
@@ -60,7 +62,9 @@ public interface QueueService {
      * @param settings all settings; each that isn't set has its default
      * @param options how the call is made
      * @return a future of the blocking form's result
+     * @deprecated use {@link MessageQueue#configureAsync}; a queue of {@link io.sinkron.Codec#bytes} fits any messages
      */
+    @Deprecated(since = "0.4.0")
     CompletableFuture<QueueSettings> configureAsync(String queue, QueueSettings settings, CallOptions options);
 
     /**
@@ -110,7 +114,9 @@ public interface QueueService {
      * @param limit the most messages, 1 to 1 000; a page ends earlier where it would be longer than 1 MiB
      * @param options how the call is made
      * @return the messages in the order in which they would come. Fails with {@link NoSuchQueueException}
+     * @deprecated use {@link MessageQueue#peekAsync}; a queue of {@link io.sinkron.Codec#bytes} fits any messages
      */
+    @Deprecated(since = "0.4.0")
     CompletableFuture<MessagePage> peekAsync(
             String queue, MessageState state, String after, int limit, CallOptions options);
 
@@ -121,7 +127,9 @@ public interface QueueService {
      * @param id the message's id
      * @param options how the call is made
      * @return whether it was there
+     * @deprecated use {@link MessageQueue#cancelAsync}; a queue of {@link io.sinkron.Codec#bytes} fits any messages
      */
+    @Deprecated(since = "0.4.0")
     CompletableFuture<Boolean> cancelAsync(String queue, String id, CallOptions options);
 
     /**
@@ -132,7 +140,9 @@ public interface QueueService {
      * @param delay up to 30 days; zero delivers it now
      * @param options how the call is made
      * @return whether it was there
+     * @deprecated use {@link MessageQueue#rescheduleAsync}; a queue of {@link io.sinkron.Codec#bytes} fits any messages
      */
+    @Deprecated(since = "0.4.0")
     CompletableFuture<Boolean> rescheduleAsync(String queue, String id, Duration delay, CallOptions options);
 
     /**
@@ -228,7 +238,7 @@ public interface QueueService {
      *
      * @param queue the queue's name
      * @param to the other queue; created if need be
-     * @param ids 1 to 500 ids of messages, as {@link #peekAsync} shows them
+     * @param ids 1 to 500 ids of messages, as {@link MessageQueue#peek} shows them
      * @param options how the call is made
      * @return how many are on their way. Fails with {@link NoSuchQueueException}
      */

@@ -53,6 +53,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** The queue service: hands requests to this node's broker, which checks them and finds the owner. */
+@SuppressWarnings("deprecation") // the calls that MessageQueue has too are made here for both
 public final class Queues implements QueueService, ClientQueues {
 
     /** So that a list of 10 000 queues with ordinary names is one page, and one of very long names several: 4 MiB. */

@@ -60,6 +60,7 @@ final class QueueRoutes {
                 .route("POST", "/queues/{queue}/redrive", this::redrive);
     }
 
+    @SuppressWarnings("deprecation") // a route has no codec, and passes bodies on as they are
     private Pending<Response> configure(Request request) {
         String queue = Input.queue(request);
         QueueSettings settings = QueueJson.settings(request.jsonOrEmpty(), queue);
@@ -180,6 +181,7 @@ final class QueueRoutes {
                 .map(extended -> counted("extended", extended.count(), extended.stale()));
     }
 
+    @SuppressWarnings("deprecation") // a route has no codec, and passes bodies on as they are
     private Pending<Response> peek(Request request) {
         String queue = Input.queue(request);
         MessageState state = request.queryChoice("state", STATES, MessageState.READY);
@@ -189,12 +191,14 @@ final class QueueRoutes {
                         w -> QueueJson.next(w.objects("messages", page.messages(), QueueJson::message), page.next())));
     }
 
+    @SuppressWarnings("deprecation") // a route has no codec, and passes bodies on as they are
     private Pending<Response> cancel(Request request) {
         String id = request.part("message", Limits.MAX_ID_BYTES);
         return Pending.of(queues.cancelAsync(Input.queue(request), id, Input.options(request)))
                 .map(cancelled -> Response.ok(w -> w.flag("cancelled", cancelled)));
     }
 
+    @SuppressWarnings("deprecation") // a route has no codec, and passes bodies on as they are
     private Pending<Response> reschedule(Request request) {
         String queue = Input.queue(request);
         String id = request.part("message", Limits.MAX_ID_BYTES);

@@ -41,6 +41,7 @@ final class Operator {
         return settings;
     }
 
+    @SuppressWarnings("deprecation") // the server still makes this call
     void configure(String name) {
         QueueSettings settings = drawSettings(name);
         shop.administer(queues -> queues.configure(name, settings));

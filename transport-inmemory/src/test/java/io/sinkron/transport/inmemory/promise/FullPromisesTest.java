@@ -98,7 +98,9 @@ class FullPromisesTest {
                     () -> three.run(node, () -> queue(node).send("m")));
             assertThrows(
                     StateFullException.class,
-                    () -> three.run(node, () -> three.node(node).queues().configure("new", QueueSettings.defaults())));
+                    () -> three.run(
+                            node,
+                            () -> three.node(node).queue("new", Codec.utf8()).configure(QueueSettings.defaults())));
             assertThrows(
                     StateFullException.class,
                     () -> three.run(node, () -> cache(node).put("kept", BODY)));

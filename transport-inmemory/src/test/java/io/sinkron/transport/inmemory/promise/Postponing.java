@@ -50,7 +50,10 @@ final class Postponing implements Activity {
         caller.start("postponer", () -> {
             while (!isConfigured && caller.pause(caller.about(200))) {
                 isConfigured |= caller.unrepeatable()
-                        .patiently(Duration.ZERO, () -> caller.node().queues().configure(queue.name(), settings))
+                        .patiently(Duration.ZERO, () -> {
+                            queue.configure(settings);
+                            return settings;
+                        })
                         .isDone();
             }
             if (isConfigured) {

@@ -67,6 +67,7 @@ class QueueCallsTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // the server still makes these calls
     void aClientSendsReceivesAndSettlesByReceipts() {
         Message<Bytes> message = Message.of(Bytes.utf8("body"))
                 .header("h", "v")
@@ -164,6 +165,7 @@ class QueueCallsTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // the server still makes these calls
     void anAdministratorListsPausesPurgesAndDrops() {
         QueueSettings settings = QueueSettings.defaults().maxLength(9);
         assertEquals(settings, queues.configure("a", settings));
