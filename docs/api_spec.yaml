@@ -19,8 +19,11 @@ info:
     - `Host` must be an IP address, `localhost` or one of the server's own names, and `Origin`, where there is one, the address that the request is
       sent to: web pages of other sites are refused with 403.
     - A waiting call ends when its client disconnects: what it waited for is cancelled, and what had just been granted or delivered is given
-      back. Over HTTP/1.0 a closed input is a disconnect. Over HTTP/1.1 closing only the sending half is none; such a client may see interim
-      answers with status 100. Over TLS, `close_notify` is always a disconnect.
+      back. Over HTTP/1.0 a closed input is a disconnect. Over HTTP/1.1 closing only the sending half is none. The server then probes with an
+      interim answer of status 100, takes a reset in reply for a disconnect, and otherwise sends a grant 300 ms later. Over TLS,
+      `close_notify` is always a disconnect. A reset after the answer has been read takes nothing back.
+    - Data that was sent as `body_base64` or `value_base64`, or that isn't UTF-8, is returned under that name. A Java program sees such a
+      message with the header `sinkron-encoding`, and a text that was cached as base64 with the leading bytes `FF 62 36 34`.
     - Requests of one connection are handled one after the other, in order.
     - Every answer names the node that answered (`Sinkron-Node`) and the epoch of the view that it acts in (`Sinkron-Epoch`).
     - Any request with `at=n2` in its query is answered by the node `n2`, with what that node sees and has. It is 400 with `field` `at` if the
@@ -2255,7 +2258,7 @@ paths:
                     items: {type: string}
                   not_asked:
                     type: array
-                    description: 'With `scope=cluster`: the members that are down, have no HTTP API, or run a release before 0.3.0.'
+                    description: 'With `scope=cluster`: the members that are down, have no HTTP API that this node can reach, or run a release before 0.3.0. The API of another machine at a loopback address can''t be reached.'
                     items: {type: string}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}

@@ -128,7 +128,7 @@ public enum FindingCode {
             LOCKS,
             QUEUES,
             CACHES),
-    /** A TLS certificate or authority ends within 30 days. */
+    /** A TLS certificate or authority ends within 30 days, and is in the last third of its life. */
     CERTIFICATE_EXPIRING(
             WARNING,
             "Renew it, or remove an authority that is not used. The node reads its files again by itself.",
