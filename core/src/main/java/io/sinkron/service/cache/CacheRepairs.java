@@ -42,14 +42,15 @@ public final class CacheRepairs {
     private final LineCalls lines;
     private final CacheCollector collector;
 
-    CacheRepairs(LineCalls lines, CacheCollector collector) {
+    private CacheRepairs(LineCalls lines, CacheCollector collector) {
         this.lines = lines;
         this.collector = collector;
     }
 
     /** Returns the access to the named caches through the node of this cache, which {@code Sinkron.cache} has returned. */
     public static CacheRepairs beside(CoherentCache<?, ?> cache) {
-        return ((TypedCache<?, ?>) cache).repairs();
+        TypedCache<?, ?> typed = (TypedCache<?, ?>) cache;
+        return new CacheRepairs(typed.lines(), typed.collector());
     }
 
     /** Reads the ids of a cache's codecs; empty if there is no such cache. */

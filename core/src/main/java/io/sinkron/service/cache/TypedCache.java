@@ -99,9 +99,12 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
         this.opened = open();
     }
 
-    /** Returns the access to all named caches of this cache's cluster. */
-    CacheRepairs repairs() {
-        return new CacheRepairs(parts.lines(), collector);
+    LineCalls lines() {
+        return parts.lines();
+    }
+
+    CacheCollector collector() {
+        return collector;
     }
 
     private boolean isNamed() {
