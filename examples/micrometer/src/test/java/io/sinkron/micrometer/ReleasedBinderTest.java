@@ -39,11 +39,13 @@ class ReleasedBinderTest {
         }
     }
 
+    /** The value of the tag {@code release} changes with each release, so it is no part of the list. */
     private static String line(Meter meter) {
         Meter.Id id = meter.getId();
         return id.getName() + " " + id.getType() + (id.getBaseUnit() == null ? "" : " in " + id.getBaseUnit())
                 + id.getTags().stream()
-                        .map(tag -> " " + tag.getKey() + "=" + tag.getValue())
+                        .map(tag -> " " + tag.getKey() + "="
+                                + (tag.getKey().equals("release") ? "VERSION" : tag.getValue()))
                         .collect(joining());
     }
 }
