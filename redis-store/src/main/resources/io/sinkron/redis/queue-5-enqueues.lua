@@ -217,7 +217,8 @@ local function replaceVersion(request, k)
   if refusal then
     return refusal
   end
-  local followsPlain = call('ZLEXCOUNT', MEMBERS, '[' .. prefixOf(group), '[' .. prefixOf(group) .. '\255') > #versions
+  local first = '[' .. prefixOf(group)
+  local followsPlain = #call('ZRANGEBYLEX', MEMBERS, first, first .. '\255', 'LIMIT', 0, #versions + 1) > #versions
   if m then
     remove(old, m, call('ZSCORE', DELAYED, old) and 'D' or 'R')
   end
