@@ -646,8 +646,7 @@ final class CacheController {
 
     /** Whether a read has found a value in this line since the last such question. */
     boolean takeUsed(Bytes key) {
-        Line line = lines.get(key);
-        return line != null && line.takeUsed();
+        return evictor.takeUsed(key);
     }
 
     /** Counts a client's hit of a lent line as a read at this node. */

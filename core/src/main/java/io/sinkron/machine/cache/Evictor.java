@@ -24,6 +24,7 @@ final class Evictor {
     private final DirtyLines dirty;
     private final Capacity capacity;
     private final LineRequests requests;
+    private final EvictedReads reads = new EvictedReads();
 
     Evictor(Context context, LineTable lines, DirtyLines dirty, Capacity capacity, LineRequests requests) {
         this.context = context;
@@ -104,7 +105,17 @@ final class Evictor {
     /** Evicts a line: a clean one leaves at once, a dirty one stays until main memory has it (rule P4). */
     void evict(Line line) {
         line.counters.evictions.increment();
+        if (line.takeUsed()) {
+            reads.add(line.key);
+        }
         release(line);
+    }
+
+    /** Whether a read has found a value of this key since the last such question, also if its line has left. */
+    boolean takeUsed(Bytes key) {
+        Line line = lines.get(key);
+        boolean wasRead = reads.take(key);
+        return (line != null && line.takeUsed()) || wasRead;
     }
 
     /**

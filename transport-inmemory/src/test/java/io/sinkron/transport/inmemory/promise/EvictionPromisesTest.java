@@ -342,6 +342,22 @@ class EvictionPromisesTest {
         assertTrue(keys < 100 && state(0).contents().caches() < 40_000, () -> keys + " keys, " + state(0));
     }
 
+    @ParameterizedTest
+    @EnumSource(Memory.class)
+    void aReadCountsAlsoIfItsCopyHasMadeRoomForOthers(Memory memory) {
+        three = new SimulatedNodes(memory);
+        CoherentCache<String, String> pages =
+                open(0, CacheConfig.builder("pages").maxEntries(2).maxStoredBytes(200_000));
+        repeat(0, 5, i -> pages.put("session-" + i, "active"));
+        for (int round = 0; round < 20; round++) {
+            String prefix = "page-" + round + "-";
+            repeat(0, 5, i -> assertEquals(Optional.of("active"), pages.get("session-" + i), prefix));
+            repeat(0, 3, i -> pages.put(prefix + i, PAGE));
+            three.pass(Duration.ofMillis(300));
+        }
+        assertTrue(use(0, "pages").evictions() > 20, use(0, "pages")::toString);
+    }
+
     @Test
     void evictionGoesOnWhenAnyMemberDies() {
         three = new SimulatedNodes(Memory.REPLICATED);
