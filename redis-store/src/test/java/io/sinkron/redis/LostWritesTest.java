@@ -52,6 +52,11 @@ class LostWritesTest {
     /** @param forceMillis how long the disk takes to force a file */
     private record Cell(
             String acknowledge, List<String> settings, int forceMillis, boolean needsWaitAof, Fault fault, Lost lost) {
+        /** Redis holds back what comes during a force, however short it is. So the last message must not meet one. */
+        boolean endsBetweenForces() {
+            return acknowledge.equals("memory") && settings.contains("everysec") && lost == Lost.NOTHING;
+        }
+
         @Override
         public String toString() {
             return acknowledge + " " + settings + (forceMillis > 0 ? " on a slow disk" : "") + ", " + fault;
@@ -145,10 +150,10 @@ class LostWritesTest {
                     replica.awaitReply(":" + acknowledged + "\r\n", "HLEN", "sinkron:{q}:body");
                     replica.command("REPLICAOF", "127.0.0.1", "1"); // it hears of nothing more
                 }
-                if (cell.forceMillis() > 0) {
+                if (cell.forceMillis() > 0 || cell.endsBetweenForces()) {
                     awaitForce(redis, notes);
                 }
-                acknowledged += send(store, messages);
+                acknowledged += send(store, cell.endsBetweenForces() ? 1 : messages);
                 redis.kill();
             }
             if (cell.fault() == Fault.MACHINE_FAILS) {

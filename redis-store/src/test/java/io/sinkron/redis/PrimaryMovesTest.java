@@ -92,8 +92,10 @@ class PrimaryMovesTest {
         next.command("REPLICAOF", "127.0.0.1", old.port());
         next.awaitPrimary();
         // an answer means that the replica has it, so a fail-over loses none
-        try (RedisStores stores = connect(QUICK.withAcknowledge(Acknowledge.replicated(1), Duration.ofMillis(100)))) {
+        try (RedisStores stores = RedisStores.connect(
+                name.uri(), QUICK.withAcknowledge(Acknowledge.replicated(1), Duration.ofMillis(100)))) {
             QueueStore store = stores.queueStore();
+            untilItAnswers(store, new QueueOp.Claim());
             List<String> acknowledged = new ArrayList<>();
             List<String> refused = new ArrayList<>();
             long end = System.nanoTime() + RECOVERY_NANOS;

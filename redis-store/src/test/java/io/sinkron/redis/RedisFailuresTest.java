@@ -76,7 +76,10 @@ class RedisFailuresTest {
             List<CompletionStage<List<QueueAnswer>>> calls = new ArrayList<>();
             for (int i = 0; i < 400; i++) {
                 if (i == 200) {
-                    await(calls.get(20));
+                    // Calls that are under way together may overtake each other.
+                    for (CompletionStage<List<QueueAnswer>> call : calls.subList(0, 21)) {
+                        await(call);
+                    }
                     redis.kill();
                 }
                 calls.add(store.execute(QUEUE, EPOCH, List.of(enqueue("m" + i))));
@@ -352,7 +355,8 @@ class RedisFailuresTest {
         try (RedisProcess redis = RedisProcess.start();
                 RedisProcess replica = RedisProcess.start();
                 RedisStores stores = RedisStores.connect(
-                        redis.uri(), QUICK.withAcknowledge(Acknowledge.replicated(1), Duration.ofMillis(400)))) {
+                        redis.uri(),
+                        RedisOptions.DEFAULT.withAcknowledge(Acknowledge.replicated(1), Duration.ofSeconds(1)))) {
             replica.command("REPLICAOF", "127.0.0.1", redis.port());
             QueueStore store = stores.queueStore();
             replica.awaitPrimary();

@@ -306,8 +306,8 @@ final class RedisProcess implements AutoCloseable {
         }
         List<String> command = new ArrayList<>(List.of(binary, "--port", Integer.toString(port), "--save", ""));
         command.addAll(List.of("--bind", "127.0.0.1", "--dir", directory.toString()));
-        // By default Redis 7 waits 5 s for further replicas before it serves the first.
-        command.addAll(List.of("--repl-diskless-sync-delay", "0"));
+        // After a sync without a file, a replica that says it is linked may get no writes for another second.
+        command.addAll(List.of("--repl-diskless-sync", "no", "--rdb-del-sync-files", "yes"));
         if (binary.equals(CHOSEN)) {
             command.addAll(
                     List.of("--enable-debug-command", "yes")); // the Redis that comes with the tests needs no leave
