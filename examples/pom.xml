@@ -353,7 +353,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Tests with a dozen processes run after the others, which they would starve. -->
+      <!-- Tests with a dozen processes run one at a time and after the others, which they would starve. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
@@ -365,6 +365,7 @@
               <goal>test</goal>
             </goals>
             <configuration>
+              <forkCount>1</forkCount>
               <includes combine.self="override">
                 <include>**/*IT.java</include>
               </includes>
