@@ -345,10 +345,8 @@ final class Contests {
         for (Entry entry : work) {
             entries.addAll(List.of(entry.besideRelease(), entry.ofRelease()));
             for (Pace pace : entry.paces()) {
-                double limit =
-                        entry.type().equals(Locks.Blocking.class.getName()) && pace.inFlight() == 1 ? 1.1 : NOISE;
                 String what = entry.name() + ", " + pace.text();
-                goals.add(new Goal(what, entry.besideRelease(), entry.ofRelease(), pace.inFlight(), RATE, limit));
+                goals.add(new Goal(what, entry.besideRelease(), entry.ofRelease(), pace.inFlight(), RATE, NOISE));
             }
         }
         return new Contest("release-" + name, title + ", beside the release", seconds, entries, goals);
