@@ -14,6 +14,7 @@
     <Or>
       <Class name="io.sinkron.node.core.Node"/>
       <Class name="io.sinkron.node.client.ClientNode"/>
+      <Class name="io.sinkron.node.health.Health"/>
       <Class name="io.sinkron.machine.cache.LineTable"/>
     </Or>
     <Or>
@@ -22,6 +23,18 @@
       <Bug pattern="AT_STALE_THREAD_WRITE_OF_PRIMITIVE"/>
       <Bug pattern="VO_VOLATILE_INCREMENT"/>
     </Or>
+  </Match>
+  <!-- A race can only hide one read from the eviction order, and a volatile field would slow down every hit. -->
+  <Match>
+    <Class name="io.sinkron.machine.cache.Region$PublishedLine"/>
+    <Field name="isUsed"/>
+    <Bug pattern="AT_STALE_THREAD_WRITE_OF_PRIMITIVE"/>
+  </Match>
+  <!-- The conditions that read this are lambdas, which "await" calls while it holds the lock. -->
+  <Match>
+    <Class name="io.sinkron.service.queue.ConsumerLoop"/>
+    <Field name="busy"/>
+    <Bug pattern="IS2_INCONSISTENT_SYNC"/>
   </Match>
   <!-- Only the loop's turns use this, and a lock orders them. -->
   <Match>
