@@ -13,8 +13,8 @@ import org.jspecify.annotations.NullMarked;
  * The maps in which the caches of a node find a line by the application's own key, so that a hit needn't encode the key.
  *
  * <p>A line that leaves the table stays in its map at first, because the node's thread must not call a key's
- * {@code hashCode}. Readers remove such lines from all maps, whenever they have added half as many keys as the table has
- * lines. So the maps grow and shrink with the table, and each added key pays for a few removals. Thread-safe.
+ * {@code hashCode}. Readers remove such lines from all maps, whenever they have added one key for every four lines of
+ * the table. So the maps grow and shrink with the table, and each added key pays for a few checks. Thread-safe.
  */
 @NullMarked
 final class FoundLines {
@@ -49,7 +49,7 @@ final class FoundLines {
             return;
         }
         int count = added.incrementAndGet();
-        if (count >= Math.max(MIN_ADDED, table.size() / 2) && added.compareAndSet(count, 0)) {
+        if (count >= Math.max(MIN_ADDED, table.size() / 4) && added.compareAndSet(count, 0)) {
             maps.forEach(each -> each.values().removeIf(Found::hasLeft));
         }
     }

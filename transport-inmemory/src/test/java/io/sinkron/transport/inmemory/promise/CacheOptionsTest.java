@@ -36,6 +36,13 @@ class CacheOptionsTest {
                 .forEach(ManyUsers::run);
     }
 
+    /** In this seed, many lines leave a client's table between two searches for their keys. */
+    @Test
+    @Tag("slow")
+    void theKeysOfLinesThatHaveLeftStayWithinTheBound() {
+        ManyUsers.run(2_812_045);
+    }
+
     @Test
     void everyOptionOfACacheIsDrawn() {
         Set<String> missing = new TreeSet<>();
