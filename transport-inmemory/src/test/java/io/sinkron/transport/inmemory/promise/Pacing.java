@@ -6,6 +6,7 @@ import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueConsumer;
+import io.sinkron.transport.inmemory.sim.world.SimulatedProcess;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,8 +24,10 @@ final class Pacing implements Activity {
 
     private final Run run;
     private final int rate;
-    private final List<Long> begins = new ArrayList<>();
+    private final List<Begin> begins = new ArrayList<>();
     private final Map<String, Integer> deliveries = new HashMap<>();
+
+    private record Begin(long nanos, Caller caller) {}
 
     Pacing(Run run) {
         this.run = run;
@@ -46,7 +49,7 @@ final class Pacing implements Activity {
                     .closeTimeout(Duration.ofSeconds(1))
                     .rate(rate, PERIOD);
             Ending<QueueConsumer> consumer =
-                    caller.patiently(Duration.ZERO, () -> queue.subscribe(this::handle, options));
+                    caller.patiently(Duration.ZERO, () -> queue.subscribe(call -> handle(caller, call), options));
             caller.pause(run.has(Habit.CLOSING_PARTS) ? caller.about(3_000) : Duration.ofHours(1));
             if (consumer.isDone() && !run.isClosing(caller.process())) {
                 consumer.value().close();
@@ -54,23 +57,30 @@ final class Pacing implements Activity {
         });
     }
 
-    private void handle(Delivery<String> call) {
+    private void handle(Caller caller, Delivery<String> call) {
         int seen = deliveries.merge(call.id(), 1, Integer::sum);
         run.check(
                 Promise.RATE_WAITS,
                 call.failures() == 0 && (call.attempt() <= seen || !run.isOrderly()),
                 () -> call + " has " + call.failures() + " failures after " + seen + " deliveries");
-        begins.add(run.now());
+        begins.add(new Begin(run.now(), caller));
         // A fault may hold each process up between its permit and its handlers.
         int batch = Math.max(1, rate / 10);
-        int late = run.isOrderly()
+        int heldUp = run.isOrderly()
                 ? 0
                 : batch
                         * (run.environment().nodes().size()
                                 + run.environment().clientNodes().size());
-        for (int from = 0; from < begins.size(); from++) {
+        Map<SimulatedProcess, Integer> atBadLinks = new HashMap<>();
+        int behindLinks = 0;
+        for (int from = begins.size() - 1; from >= 0; from--) {
+            Caller begun = begins.get(from).caller();
+            if (mayWaitForItsLink(begun) && atBadLinks.merge(begun.process(), 1, Integer::sum) <= batch) {
+                behindLinks++;
+            }
+            int late = Math.max(heldUp, behindLinks);
             int count = begins.size() - from;
-            Duration span = Duration.ofNanos(run.now() - begins.get(from));
+            Duration span = Duration.ofNanos(run.now() - begins.get(from).nanos());
             double earned = (double) rate * span.plus(LATENESS).toNanos() / PERIOD.toNanos();
             // The cluster's time may run a tenth faster than the true time, and jumps when a majority has stopped.
             double most = batch + late + earned * 1.1 + (run.has(Habit.ALL_FAULTS) ? rate : 0);
@@ -81,5 +91,10 @@ final class Pacing implements Activity {
                         () -> count + " handlers have begun within " + span + " at a rate of " + rate + " a second");
             }
         }
+    }
+
+    /** A link that breaks or is full stands still, so the permits of one turn of its client may be used late. */
+    private boolean mayWaitForItsLink(Caller caller) {
+        return caller.isClient() && (run.has(Habit.BROKEN_CONNECTIONS) || run.has(Habit.SLOW_LINKS));
     }
 }
