@@ -171,10 +171,14 @@ public enum FindingCode {
             "Look for queues without consumers. At the budget, new messages and cache values are refused.",
             QUEUES,
             CACHES),
-    /** The replicated state has reached its budget, so new messages and longer cache values are refused. */
+    /**
+     * The replicated state has reached its budget, so new messages, longer cache values and the first run of a job are
+     * refused.
+     */
     STATE_FULL(
             ERROR,
             "Let consumers take messages, delete what is not needed, or give every member more heap and disk space.",
+            LOCKS,
             QUEUES,
             CACHES),
     /** The member's disk has room for a smaller replicated state than its heap, which lowers the cluster's budget. */

@@ -193,6 +193,11 @@ class FindingPromisesTest {
         assertTrue(wasWarned);
         awaitExactly(1, FindingCode.STATE_FULL, FindingCode.STATE_FILLING);
         assertTrue(cluster(1).isReady(), "consumers must still reach the node");
+        assertTrue(
+                cluster(1).findings().stream()
+                        .filter(FindingCode.STATE_FULL::matches)
+                        .anyMatch(full -> full.services().contains(ServiceKind.LOCKS)),
+                "the first run of a job is refused too");
         three.run(0, () -> three.node(0).queues().purge("q"));
         awaitExactly(1);
     }
