@@ -39,11 +39,14 @@ final class LockWatch {
     /** A call in the history of a lock. */
     record Asked(int id, String lock, long tokenFloor) {}
 
+    /** A grant that a client was told of. The token alone names none, because shared holds may have the same one. */
+    private record Told(Owner owner, long token) {}
+
     private final Environment environment;
     private final History<Input, Output> history = new History<>();
     private final Map<String, List<Hold>> holds = new HashMap<>();
     private final Map<String, Long> highestToken = new HashMap<>();
-    private final Set<Long> told = new HashSet<>();
+    private final Set<Told> told = new HashSet<>();
 
     LockWatch(Environment environment) {
         this.environment = environment;
@@ -95,7 +98,7 @@ final class LockWatch {
                     "L3 tokens only grow", hold + " was asked for when token " + asked.tokenFloor + " was known");
         }
         highestToken.merge(hold.lock, hold.token, Math::max);
-        told.add(hold.token);
+        told.add(new Told(hold.owner, hold.token));
         others.add(hold);
         alone(hold);
     }
@@ -174,7 +177,7 @@ final class LockWatch {
      */
     private boolean canBeJudged(Operation<Input, Output> call) {
         return !(call.isKnown() && call.output().get() instanceof Seen seen)
-                || seen.holders().stream().allMatch(hold -> told.contains(hold.token()));
+                || seen.holders().stream().allMatch(hold -> told.contains(new Told(hold.owner(), hold.token())));
     }
 
     /** L1 to L3 once more, over whole histories. */
