@@ -156,10 +156,13 @@ final class QueueRaces {
             for (Delivery<String> delivery : queue(race, node)
                     .receiveAsync(1, VISIBILITY.multipliedBy(2), PATIENT)
                     .get()) {
-                isRivals.set(delivery.extend(LONG));
+                boolean isExtended = delivery.extend(LONG);
                 race.rivalAwaitsCall();
                 race.sleep(VISIBILITY);
-                assertEquals(isRivals.get(), delivery.ack(), "whether the rival still has the message");
+                // A stalled leader may outlast the rival's visibility too. Its ack counts if nobody had the message
+                // since.
+                isRivals.set(delivery.ack());
+                assertTrue(isRivals.get() || !isExtended, "the rival has lost the message that it had extended");
             }
         };
         race.check = node -> {
