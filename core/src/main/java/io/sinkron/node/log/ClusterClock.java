@@ -23,6 +23,9 @@ public final class ClusterClock {
     /** The same for a new leader. Its stamps make its lead the cluster's, so durations lose that much. */
     private static final long MOST_LEADER_PAUSE_MILLIS = 25;
 
+    /** An answer bounds an estimate only to its round trip, so a slower one must not make it the freshest of all. */
+    private static final long MOST_CONFIRMING_NANOS = 500 * NANOS_PER_MILLI;
+
     private long baseNanos;
     private long baseMillis;
     private long floorMillis;
@@ -64,8 +67,10 @@ public final class ClusterClock {
         if (isConfirmed && askedNanos - confirmedNanos < 0) {
             return;
         }
-        isConfirmed = true;
-        confirmedNanos = askedNanos;
+        if (now - askedNanos <= MOST_CONFIRMING_NANOS) {
+            isConfirmed = true;
+            confirmedNanos = askedNanos;
+        }
         heard(millis, now);
         long latest = millis + (now - askedNanos) / NANOS_PER_MILLI + 1;
         // planted: drift-02

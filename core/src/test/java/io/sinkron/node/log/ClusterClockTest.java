@@ -85,6 +85,16 @@ class ClusterClockTest {
     }
 
     @Test
+    void aVoterWhoseOnlyAnswerWasSlowDoesNotTurnTheTimeBack() {
+        ClusterClock leader = new ClusterClock(0, 0);
+        leader.answered(10_000, 0, 0);
+        ClusterClock restarted = new ClusterClock(5_000, 0);
+        restarted.answered(11_000, SECOND, 3 * SECOND);
+        leader.leaderStarted(10_000, restarted.known(3 * SECOND), 0, 3 * SECOND);
+        assertEquals(13_000, leader.estimate(3 * SECOND));
+    }
+
+    @Test
     void aLeaderThatWasCutOffTakesTheTimeOfItsVoters() {
         ClusterClock clock = new ClusterClock(0, 0);
         clock.answered(10_000, 0, 0);
