@@ -411,7 +411,7 @@ public final class QueueBroker {
         intake.gone().forEach(owner::abandon);
         intake.settled().forEach(enqueue -> settled(enqueue.queue(), enqueue.nonce()));
         for (Work work : intake.fresh()) {
-            if (ring.owner(work.queue).equals(self)) {
+            if (owner.isOwner(work.queue)) {
                 accept(work);
             } else {
                 state.finishMoved(work, view.epoch());

@@ -249,7 +249,8 @@ final class QueueOwner {
         batches.level = level;
     }
 
-    private boolean isOwner(String queue) {
+    /** Whether the active view makes this node the owner. A view may have no members at all. */
+    boolean isOwner(String queue) {
         return ring != null && !ring.isEmpty() && ring.owner(queue).equals(self);
     }
 

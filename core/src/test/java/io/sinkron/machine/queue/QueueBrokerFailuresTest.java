@@ -135,6 +135,18 @@ class QueueBrokerFailuresTest extends BrokerScenario {
         assertEquals(LONG - done.count(), left.ready(), "the answer has the number of moved messages");
     }
 
+    @Test
+    void aRequestToANodeWhoseViewIsEmptyWaitsForTheNextView() {
+        long send = cluster.call(other, "q", enqueue("kept"), 5_000);
+        cluster.install(owner, cluster.viewOf(2));
+        cluster.runFor(100);
+        assertFalse(other.ended.containsKey(send));
+        cluster.installEverywhere(cluster.viewOf(3, "n1", "n2", "n3"));
+        cluster.runFor(1_000);
+        assertInstanceOf(QueueAnswer.Enqueued.class, other.ended.get(send));
+        assertEquals(List.of("kept"), bodies(cluster.await(other, "q", dequeue(10, 0))));
+    }
+
     // ---- an unavailable store
 
     @Test
