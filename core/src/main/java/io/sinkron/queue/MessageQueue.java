@@ -85,10 +85,10 @@ public interface MessageQueue<T> {
      * <p>The earlier message is replaced however long it has waited, also in a full queue. If a consumer has it and gives
      * it back, it is removed then. Plain sends to the group stay.
      *
-     * <p>Calls count in the order in which they reach the store. One that was cancelled or has ended as unknown may reach
-     * it after a later call, and then replaces that call's message.
+     * <p>A call that was cancelled or has ended as unknown never replaces the message of a call that began afterwards.
+     * Like any such send, it may still be delivered.
      *
-     * <p>Below feature level 4, or with a {@code QueueStore} of a lower level, the call takes several steps. An earlier
+     * <p>Below feature level 4, or with a {@code QueueStore} of a lower level, the call takes several writes. An earlier
      * message may then be delivered too: if a process dies or the cache is away during a call, or if it has been due for
      * more than 10 s. The last one is never lost.
      * Unlike a {@linkplain Message#deduplicationId deduplication id}, a key keeps the last message and not

@@ -49,8 +49,10 @@ public sealed interface QueueOp {
      * @param remember with it, a repetition gets the first answer and no second effect
      * @param nonce 16 random bytes; part of the message ids
      * @param kind how the messages relate to those in the queue
+     * @param ticket the rank of a {@link Kind#LATEST} message; {@link Ticket#NONE} for the other kinds
      */
-    record Enqueue(List<NewMessage> messages, Optional<Remember> remember, Bytes nonce, Kind kind) implements QueueOp {
+    record Enqueue(List<NewMessage> messages, Optional<Remember> remember, Bytes nonce, Kind kind, Ticket ticket)
+            implements QueueOp {
         /**
          * Makes an immutable copy.
          *
@@ -58,7 +60,8 @@ public sealed interface QueueOp {
          * @param remember with it, a repetition gets the first answer and no second effect
          * @param nonce 16 random bytes
          * @param kind how the messages relate to those in the queue
-         * @throws IllegalArgumentException if the messages don't suit {@link Kind#LATEST}
+         * @param ticket the rank of a {@link Kind#LATEST} message
+         * @throws IllegalArgumentException if the messages or the ticket don't suit the kind
          */
         public Enqueue {
             messages = List.copyOf(messages);
@@ -71,6 +74,21 @@ public sealed interface QueueOp {
                 throw new IllegalArgumentException(
                         "an enqueue of the kind LATEST takes one message, with a group and without a deduplication id");
             }
+            if (!Objects.requireNonNull(ticket, "ticket").equals(Ticket.NONE) && kind != Kind.LATEST) {
+                throw new IllegalArgumentException("an enqueue of the kind " + kind + " takes no ticket");
+            }
+        }
+
+        /**
+         * Creates an enqueue without a ticket.
+         *
+         * @param messages 1 to 1 000
+         * @param remember with it, a repetition gets the first answer and no second effect
+         * @param nonce 16 random bytes
+         * @param kind how the messages relate to those in the queue
+         */
+        public Enqueue(List<NewMessage> messages, Optional<Remember> remember, Bytes nonce, Kind kind) {
+            this(messages, remember, nonce, kind, Ticket.NONE);
         }
 
         /**
@@ -95,6 +113,9 @@ public sealed interface QueueOp {
              * Adds one message as the latest <em>version</em> of its group, and removes the version that is ready or
              * delayed. A version that is in flight is removed when it would return to the queue. The group's other
              * messages stay. The new version may use the room of the one that it replaces.
+             *
+             * <p>If the group has a version with a higher {@link Ticket}, in any state, the new message counts as
+             * replaced already. It gets an id, needs no room, and removes nothing.
              */
             LATEST,
             /**

@@ -47,9 +47,10 @@ public interface QueueStore extends Adapter, AutoCloseable {
     /**
      * Returns the highest feature level whose operations this store knows. It gets no later ones: such calls are refused,
      * and all others go on. Level 3 adds {@link QueueOp.Nack#isPostponed} and {@link io.sinkron.queue.QueueSettings#maxBytes}.
-     * Level 4 adds {@link QueueOp.Enqueue#kind} and {@link QueueOp.Configure#isOnlyIfAbsent}. It also changes two rules of
-     * order once {@link #featureLevel} has reported it: a postponed message stands behind those that were ready before it,
-     * and a group keeps the order of its sends whatever their priorities are.
+     * Level 4 adds {@link QueueOp.Enqueue#kind}, {@link QueueOp.Enqueue#ticket} and
+     * {@link QueueOp.Configure#isOnlyIfAbsent}. It also changes two rules of order once {@link #featureLevel} has
+     * reported it: a postponed message stands behind those that were ready before it, and a group keeps the order of its
+     * sends whatever their priorities are.
      *
      * @return 2 unless it is overridden
      */

@@ -1,5 +1,6 @@
 package io.sinkron.wire;
 
+import io.sinkron.Bytes;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.queue.MessageState;
 import io.sinkron.queue.QueueSettings;
@@ -7,6 +8,7 @@ import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueOp.Receive.Kind;
+import io.sinkron.spi.Ticket;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +83,9 @@ public final class QueueOpWire {
             out.list(o.messages(), QueueOpWire::writeMessage);
             writeRemember(out, o.remember());
             out.bytes(o.nonce());
+            if (o.kind() == QueueOp.Enqueue.Kind.LATEST) {
+                writeTicket(out, o.ticket());
+            }
         } else if (op instanceof QueueOp.Receive o) {
             out.u8(
                     switch (o.kind()) {
@@ -172,11 +177,21 @@ public final class QueueOpWire {
     private static QueueOp readEnqueue(WireReader in, QueueOp.Enqueue.Kind kind) throws MalformedMessageException {
         List<NewMessage> messages = in.list(MIN_MESSAGE_BYTES, QueueOpWire::readMessage);
         Optional<QueueOp.Remember> remember = readRemember(in);
+        Bytes nonce = in.bytes();
+        Ticket ticket = kind == QueueOp.Enqueue.Kind.LATEST ? readTicket(in) : Ticket.NONE;
         try {
-            return new QueueOp.Enqueue(messages, remember, in.bytes(), kind);
+            return new QueueOp.Enqueue(messages, remember, nonce, kind, ticket);
         } catch (IllegalArgumentException e) {
             throw in.malformed(e.getMessage());
         }
+    }
+
+    static void writeTicket(WireWriter out, Ticket ticket) {
+        out.varint(ticket.epoch()).varint(ticket.number());
+    }
+
+    static Ticket readTicket(WireReader in) throws MalformedMessageException {
+        return new Ticket(natural(in, "epoch"), natural(in, "ticket"));
     }
 
     private static QueueOp readReceive(WireReader in, Kind kind) throws MalformedMessageException {

@@ -42,6 +42,7 @@ public final class QueueWire {
     private static final int DESCRIBE = 2;
     private static final int DEQUEUE_SUSPECTS_ALONE = 3;
     private static final int DEQUEUE_RESERVING = 4;
+    private static final int DRAW_TICKET = 5;
 
     // Flags beside a message's priority, from feature level 2 on. Earlier releases refuse them as a wrong priority.
     private static final int RESERVED = 0x20;
@@ -114,6 +115,8 @@ public final class QueueWire {
             out.varint(dequeue.visibilityMillis()).text(dequeue.consumer());
         } else if (request instanceof QueueRequest.Describe) {
             out.u8(DESCRIBE);
+        } else if (request instanceof QueueRequest.DrawTicket) {
+            out.u8(DRAW_TICKET);
         } else {
             throw new IllegalArgumentException(
                     "no encoding for " + request.getClass().getName());
@@ -139,6 +142,7 @@ public final class QueueWire {
             case DEQUEUE_SUSPECTS_ALONE -> readDequeue(in, Kind.SUSPECTS_ALONE);
             case DEQUEUE_RESERVING -> readDequeue(in, Kind.RESERVING);
             case DESCRIBE -> new QueueRequest.Describe();
+            case DRAW_TICKET -> new QueueRequest.DrawTicket();
             default -> throw in.malformed("no request to a queue has the kind " + kind);
         };
     }
@@ -273,6 +277,7 @@ public final class QueueWire {
         private static final int IDEMPOTENCY_MISMATCH = 84;
         private static final int STATE_FULL = 85;
         private static final int QUEUE_FULL_OF_BYTES = 86;
+        private static final int DRAWN = 94;
         private static final int REMEMBERED = 95;
 
         // The kinds of a stored message, beside 0; the second one from feature level 4 on.
@@ -295,6 +300,8 @@ public final class QueueWire {
             } else if (reply instanceof QueueReply.Description r) {
                 out.u8(DESCRIPTION).text(r.queue()).node(r.owner()).varint(r.epoch());
                 writeCounted(out, r.counted());
+            } else if (reply instanceof QueueReply.Drawn r) {
+                QueueOpWire.writeTicket(out.u8(DRAWN), r.ticket());
             } else {
                 throw new IllegalArgumentException(
                         "no encoding for " + reply.getClass().getName());
@@ -310,6 +317,7 @@ public final class QueueWire {
                 case QUEUE_LIST ->
                     new QueueReply.QueueList(in.list(
                             MIN_QUEUE_BYTES, i -> new QueueInfo(i.text(), natural(i, "epoch"), readCounted(i))));
+                case DRAWN -> new QueueReply.Drawn(QueueOpWire.readTicket(in));
                 case DESCRIPTION ->
                     new QueueReply.Description(in.text(), in.node(), natural(in, "epoch"), readCounted(in));
                 default -> throw in.malformed("no reply of the queue service has the type " + type);
@@ -318,7 +326,7 @@ public final class QueueWire {
 
         /** Whether {@link #readReply} reads this type; {@link #read} reads the others. */
         static boolean isReply(int type) {
-            return type <= DESCRIPTION || type == REMEMBERED;
+            return type <= DESCRIPTION || type == DRAWN || type == REMEMBERED;
         }
 
         /** Writes the answer of one operation, its type first. */
@@ -656,7 +664,7 @@ public final class QueueWire {
             out.u8(message.priority()
                     | (message.isReserved() ? RESERVED : 0)
                     | (message.isMarked() ? SUSPECT : 0)
-                    | (message.isVersion() ? VERSION : 0)
+                    | (message.ticket().isPresent() ? VERSION : 0)
                     | (hasTurn ? HAS_TURN : 0));
             out.optionalText(message.group());
             out.varint(message.enqueuedMillis()).varint(message.expiresMillis());
@@ -665,6 +673,7 @@ public final class QueueWire {
                     .varint(message.failures())
                     .text(message.receipt())
                     .text(message.consumer());
+            message.ticket().ifPresent(ticket -> QueueOpWire.writeTicket(out, ticket));
             if (hasTurn) {
                 out.varint(message.turn());
             }
@@ -701,7 +710,7 @@ public final class QueueWire {
                     in.text(),
                     (flagged & RESERVED) != 0,
                     (flagged & SUSPECT) != 0,
-                    (flagged & VERSION) != 0,
+                    (flagged & VERSION) == 0 ? Optional.empty() : Optional.of(QueueOpWire.readTicket(in)),
                     (flagged & HAS_TURN) == 0 ? sequence : readTurn(in, sequence));
         }
 

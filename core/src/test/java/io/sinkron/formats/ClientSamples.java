@@ -135,6 +135,7 @@ public final class ClientSamples {
                                 QueueAnswer.class,
                                 QueueReply.Description.class,
                                 QueueReply.QueueList.class,
+                                QueueReply.Drawn.class,
                                 ClusterAnswer.class,
                                 Refusal.Unavailable.class,
                                 Refusal.OutcomeUnknown.class,

@@ -43,6 +43,7 @@ import io.sinkron.spi.Message;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
+import io.sinkron.spi.Ticket;
 import io.sinkron.wire.ImageWire.AnswerWire;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -94,7 +95,11 @@ class GoldenWireTest {
         NewMessage version =
                 new NewMessage(Bytes.utf8("body"), Map.of(), 4, 5, 0, Optional.empty(), Optional.of("key"));
         enqueues.add(new QueueOp.Enqueue(
-                List.of(version), Optional.empty(), Bytes.utf8("nonce"), QueueOp.Enqueue.Kind.LATEST));
+                List.of(version),
+                Optional.empty(),
+                Bytes.utf8("nonce"),
+                QueueOp.Enqueue.Kind.LATEST,
+                new Ticket(6, 7)));
         samples.with(QueueOp.Enqueue.class, enqueues.toArray());
     }
 

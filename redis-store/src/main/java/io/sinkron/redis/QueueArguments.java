@@ -182,6 +182,12 @@ final class QueueArguments {
         for (NewMessage message : part) {
             add(isPlain ? StoredMessage.plain(tag, message) : StoredMessage.incoming(message));
         }
+        if (op.kind() == QueueOp.Enqueue.Kind.LATEST) {
+            add(ByteBuffer.allocate(16)
+                    .putLong(op.ticket().epoch())
+                    .putLong(op.ticket().number())
+                    .array());
+        }
         if (!isWhole) {
             isCut = from + part.size() < op.messages().size();
             number(from).flag(!isCut);

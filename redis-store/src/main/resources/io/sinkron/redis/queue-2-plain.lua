@@ -78,7 +78,7 @@ end
 
 -- The arguments of an enqueue: 'E', id tag, key, fingerprint, kind, how many messages there are, and those. The kind is 'm' for moved messages, 'd' if
 -- others have dedup ids, 'p' if all messages are plain, else ''. Those of the kind 'p' come as they are stored, from their id tag on.
--- An 'l' follows for the latest version of a group, and an 'x' for an exchange.
+-- An 'l' follows for the latest version of a group, and an 'x' for an exchange. A version's ticket follows its message.
 -- Returns where the enqueues of plain messages end, how many messages they have, and their different keys.
 local function plainEnqueues()
   local arguments, behind, total, keys, keyed = ARGUMENTS, at, 0, { false }, 0

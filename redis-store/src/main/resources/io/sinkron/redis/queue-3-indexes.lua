@@ -209,7 +209,7 @@ local function placeOf(k, priority, turn)
 end
 
 -- MEMBERS has each message of a group as the group's prefix, a digit for its priority, and its key. A version of the group is there a second time, as
--- this prefix and its key.
+-- this prefix and its key. GROUPS has its ticket, under '*' and its key.
 local function versionsOf(group)
   return prefixOf('*' .. group)
 end
@@ -377,7 +377,9 @@ local function remove(k, m, state)
   write('HDEL', DELIVERIES, k)
   count(tonumber(k, 16), -1)
   if m.group ~= '' then
-    write('ZREM', MEMBERS, prefixOf(m.group) .. (9 - m.priority) .. k, versionsOf(m.group) .. k)
+    if write('ZREM', MEMBERS, prefixOf(m.group) .. (9 - m.priority) .. k, versionsOf(m.group) .. k) > 1 then
+      write('HDEL', GROUPS, '*' .. k)
+    end
     offer(m.group)
   end
 end

@@ -204,13 +204,25 @@ local function refusalOf(request, more, moreBytes, earlierBytes)
   return moreBytes > 0 and bytes.most > 0 and used + moreBytes > bytes.most and { 'b', bytes.most }
 end
 
--- Makes a request's message, which will have this key, the latest version of its group, and removes the version that isn't in flight.
+-- Whether a ticket is higher than another. Each is an epoch and a number.
+local function isAbove(ticket, other)
+  local epoch, drawn, otherEpoch, otherDrawn = unpackStruct('>I8I8I8I8', ticket .. other)
+  return epoch > otherEpoch or epoch == otherEpoch and drawn > otherDrawn
+end
+
+-- Makes a request's message the latest version of its group, and removes the version that isn't in flight. `coming` has only its key and itself, and
+-- is emptied if the group has a version with a higher ticket.
 -- Returns the refusal instead if the message doesn't fit even then. The second result is whether the group has a message that is no version.
-local function replaceVersion(request, k)
-  local message = request.messages[1]
+local function replaceVersion(request, coming)
+  local k, message = coming[1], coming[2]
   local group = unpackStruct('>I4c0', message, select(5, unpackStruct(NEW, message)))
   local versions = startingWith(MEMBERS, versionsOf(group))
   local old = versions[1] and sub(versions[#versions], -12) -- an earlier one is in flight
+  local highest = old and call('HGET', GROUPS, '*' .. old)
+  if highest and isAbove(highest, request.ticket) then
+    coming[1], coming[2] = nil, nil
+    return false, false
+  end
   local m = old and not call('ZSCORE', FLIGHT, old) and load(old)
   local moreBytes = countedOf(message, request.tag) - (m and bytes.of(call('HSTRLEN', BODY, old)) or 0)
   local refusal = isFull and moreBytes > 0 and outOfMemory() or refusalOf(request, m and 0 or 1, moreBytes)
@@ -223,6 +235,7 @@ local function replaceVersion(request, k)
     remove(old, m, call('ZSCORE', DELAYED, old) and 'D' or 'R')
   end
   write('ZADD', MEMBERS, 0, versionsOf(group) .. k)
+  write('HSET', GROUPS, '*' .. k, request.ticket)
   return false, followsPlain
 end
 
@@ -236,7 +249,7 @@ local function enqueue(request, known, coming, tags, now)
   local behind, items = numbered(request, ids, stored, sequence, coming)
   if request.isLatest then
     local followsPlain
-    refusal, followsPlain = replaceVersion(request, coming[1])
+    refusal, followsPlain = replaceVersion(request, coming)
     items = followsPlain and '2' .. sub(items, 2) or items
   else
     refusal = behind > sequence and refusalOf(request, #coming / 2, bytesOf(coming, request.tag), earlierBytes)
@@ -400,7 +413,7 @@ local function readRequest()
     level = max(level, 4) -- the sender knows of that level, even if the queue's owner doesn't yet
   end
   return {
-    tag = tag, key = key, fingerprint = fingerprint, messages = messages, merges = MERGES[kind],
+    tag = tag, key = key, fingerprint = fingerprint, messages = messages, merges = MERGES[kind], ticket = second == 'l' and argument(),
     hasDedups = first == 'd' or first == 'm', isMove = first == 'm', isLatest = second == 'l', isExchange = second == 'x'
   }
 end

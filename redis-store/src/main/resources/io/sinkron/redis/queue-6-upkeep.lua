@@ -210,7 +210,7 @@ end
 -- Makes moves of ready messages.
 local function sendAway(keys, to)
   local messages = readAll(BODY, keys)
-  local expiring, members, grouped, leaving = {}, {}, {}, {}
+  local expiring, members, tickets, grouped, leaving = {}, {}, {}, {}, {}
   for i = 1, #keys do
     local k, message = keys[i], messages[i]
     if not message then
@@ -224,6 +224,7 @@ local function sendAway(keys, to)
       if group ~= '' then
         members[#members + 1] = prefixOf(group) .. (9 - priority) .. k
         members[#members + 1] = versionsOf(group) .. k
+        tickets[#tickets + 1] = '*' .. k
         grouped[#grouped + 1] = group
         if groupOf(group).offered == k then
           groupOf(group).offered = ''
@@ -241,6 +242,7 @@ local function sendAway(keys, to)
   writeAll('HDEL', BODY, keys)
   writeAll('HDEL', DELIVERIES, keys)
   writeAll('ZREM', MEMBERS, members)
+  writeAll('HDEL', GROUPS, tickets)
   offerAll(grouped)
   addMoves(leaving, to, '')
   return #leaving / 2

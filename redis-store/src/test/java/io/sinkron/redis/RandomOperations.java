@@ -7,6 +7,7 @@ import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
+import io.sinkron.spi.Ticket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -91,7 +92,9 @@ final class RandomOperations {
                 m.ttlMillis(),
                 Optional.empty(),
                 m.group().or(() -> Optional.of("g")));
-        return new QueueOp.Enqueue(List.of(version), enqueue.remember(), enqueue.nonce(), QueueOp.Enqueue.Kind.LATEST);
+        Ticket ticket = new Ticket(Math.floorMod(number, 2), 200L * Math.floorMod(number, 3));
+        return new QueueOp.Enqueue(
+                List.of(version), enqueue.remember(), enqueue.nonce(), QueueOp.Enqueue.Kind.LATEST, ticket);
     }
 
     QueueOp operation(int number) {

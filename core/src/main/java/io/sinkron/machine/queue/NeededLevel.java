@@ -49,6 +49,8 @@ public record NeededLevel(int level, String feature) {
     public static NeededLevel of(QueueRequest request) {
         if (request instanceof QueueRequest.Operate operate) {
             return of(operate.operation());
+        } else if (request instanceof QueueRequest.DrawTicket) {
+            return SEND_LATEST;
         }
         return request instanceof QueueRequest.Dequeue dequeue && dequeue.max() == 0 ? WATCH : ANY;
     }

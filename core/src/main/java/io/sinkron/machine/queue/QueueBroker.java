@@ -132,7 +132,7 @@ public final class QueueBroker {
 
     /**
      * Takes a client's call with an unused number. It ends with one {@link QueueEffect.Complete}: a
-     * {@link QueueAnswer}, a {@link QueueReply.Description}, or a {@link Refusal}.
+     * {@link QueueAnswer}, a {@link QueueReply}, or a {@link Refusal}.
      *
      * @param deadline when it must have ended
      */

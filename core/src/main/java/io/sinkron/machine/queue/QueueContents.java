@@ -16,6 +16,7 @@ import io.sinkron.spi.QueueAnswer.Delivery;
 import io.sinkron.spi.QueueAnswer.Moves.Move;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueOp.Place;
+import io.sinkron.spi.Ticket;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -133,6 +134,13 @@ final class QueueContents {
                         .orElse(null);
     }
 
+    /** Whether a group has a version with a higher ticket. */
+    boolean hasVersionAbove(String name, Ticket ticket) {
+        Group group = groups.get(name);
+        // planted: stall-04
+        return group != null && group.versions.stream().anyMatch(version -> version.ticket.isAbove(ticket));
+    }
+
     /** Whether the group of a version has a message that is no version. */
     boolean hasPlainMember(StoredMessage version) {
         Group group = groupOf(version);
@@ -141,7 +149,7 @@ final class QueueContents {
 
     /** Whether a message is a version, and its group has a later one. */
     boolean isReplaced(StoredMessage message) {
-        return message.isVersion && groupOf(message).versions.stream().anyMatch(v -> v.sequence > message.sequence);
+        return message.isVersion() && groupOf(message).versions.stream().anyMatch(v -> v.sequence > message.sequence);
     }
 
     /** Returns how much the messages count towards the queue's bound of bytes. */
@@ -274,7 +282,8 @@ final class QueueContents {
         if (message.group.isPresent()) {
             group = groups.computeIfAbsent(message.group.get(), name -> new Group(orderInGroups));
             group.members.add(message);
-            if (message.isVersion) {
+            if (message.isVersion()) {
+                bytes += StoredMessage.TICKET_BYTES;
                 group.versions = Stream.concat(group.versions.stream(), Stream.of(message))
                         .toList();
             }
@@ -327,7 +336,8 @@ final class QueueContents {
         countedBytes -= message.countedBytes();
         if (group != null) {
             group.members.remove(message);
-            if (message.isVersion) {
+            if (message.isVersion()) {
+                bytes -= StoredMessage.TICKET_BYTES;
                 group.versions = group.versions.stream()
                         .filter(other -> other != message)
                         .toList();
@@ -537,6 +547,8 @@ final class QueueContents {
         /** A group's own record; counted for each of its messages, because most groups are small. */
         private static final int GROUP_BYTES = 120;
 
+        private static final int TICKET_BYTES = 32;
+
         final String id;
         final long sequence;
         final Bytes body;
@@ -574,8 +586,8 @@ final class QueueContents {
         /** Whether a reserving consumer had the message, and has not reported how its handler ended. */
         boolean isMarked;
 
-        /** Whether the next version of its group replaces it. Set before the message is added. */
-        boolean isVersion;
+        /** Its rank among the versions of its group; null if it is no version. Set before the message is added. */
+        Ticket ticket;
 
         /** Its position among the ready messages of its priority: its sequence, or a later one after a postponement. */
         long turn;
@@ -626,6 +638,10 @@ final class QueueContents {
             return MessageBytes.of(body, headers, group);
         }
 
+        boolean isVersion() {
+            return ticket != null;
+        }
+
         boolean isExpired(long now) {
             return now >= expiresMillis;
         }
@@ -654,7 +670,7 @@ final class QueueContents {
                     consumer,
                     isReserved,
                     isMarked,
-                    isVersion,
+                    Optional.ofNullable(ticket),
                     turn);
         }
 
@@ -670,7 +686,7 @@ final class QueueContents {
             message.consumer = m.consumer();
             message.isReserved = m.isReserved();
             message.isMarked = m.isMarked();
-            message.isVersion = m.isVersion();
+            message.ticket = m.ticket().orElse(null);
             message.turn = m.turn();
             return message;
         }
@@ -786,7 +802,7 @@ final class QueueContents {
             message.consumer = "";
             message.isReserved = false;
             message.isMarked = false;
-            message.isVersion = false;
+            message.ticket = null;
             message.turn = message.sequence;
             forImages.add(movingMessage);
             bySequence.put(message.sequence, movingMessage);

@@ -18,6 +18,7 @@ import io.sinkron.machine.queue.Work.Stage;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
+import io.sinkron.spi.Ticket;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -76,6 +77,7 @@ final class QueueOwner {
     private Ring ring;
     private boolean isLeaseValid;
     private long nextOperation = 1;
+    private long nextTicket = 1;
 
     QueueOwner(QueueBrokerOptions options, NodeId self, OwnerState state, Nonces nonces) {
         this.options = options;
@@ -759,6 +761,9 @@ final class QueueOwner {
             state.hold(queue, work, answer, now);
         } else if (answer instanceof QueueAnswer.Counted counted && work.request instanceof QueueRequest.Describe) {
             state.finish(work, new QueueReply.Description(queue.name, self, queue.claim, counted));
+        } else if (work.request instanceof QueueRequest.DrawTicket) {
+            // The store has just served a read under this claim, so no later owner had given out a ticket before.
+            state.finish(work, new QueueReply.Drawn(new Ticket(queue.claim, nextTicket++)));
         } else {
             state.finish(work, RequestRules.answerOf(work.request, work.maybeDone, answer));
         }

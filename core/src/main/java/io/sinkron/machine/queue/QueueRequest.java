@@ -62,4 +62,7 @@ public sealed interface QueueRequest {
 
     /** Returns the queue's sizes, with its owner and epoch. */
     record Describe() implements QueueRequest {}
+
+    /** Returns a {@link QueueReply.Drawn}, also for a queue that doesn't exist. Changes nothing in the queue. */
+    record DrawTicket() implements QueueRequest {}
 }

@@ -5,6 +5,7 @@ import io.sinkron.machine.image.ImageWalk.ImageRecord;
 import io.sinkron.queue.MessageState;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.QueueAnswer;
+import io.sinkron.spi.Ticket;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -84,7 +85,7 @@ public record QueueSnapshot(String name, long epoch, Optional<Contents> contents
      * @param consumer the consumer whose end returns the delivery; empty if none
      * @param isReserved whether its open delivery is reserved and not confirmed
      * @param isMarked whether it is marked as a suspect
-     * @param isVersion whether the next version of its group replaces it
+     * @param ticket its rank among the versions of its group; empty if it is no version
      * @param turn its position among the ready messages of its priority; 0 while it is postponed
      */
     public record Message(
@@ -104,7 +105,7 @@ public record QueueSnapshot(String name, long epoch, Optional<Contents> contents
             String consumer,
             boolean isReserved,
             boolean isMarked,
-            boolean isVersion,
+            Optional<Ticket> ticket,
             long turn) {}
 
     /** A dedup id, the id of its message, and the time at which it was stored. */

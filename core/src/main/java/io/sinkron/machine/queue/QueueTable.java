@@ -18,6 +18,7 @@ import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueAnswer.Delivery;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueOp.Place;
+import io.sinkron.spi.Ticket;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -68,7 +69,8 @@ import java.util.Set;
  * <p><b>Versions.</b> The message of a {@code LATEST} enqueue is a version of its group. The enqueue removes the
  * group's version that is ready or delayed. Where the rules below make a version ready or delayed after a delivery, it
  * is removed instead if its group has a later version. A moving message is no version. The enqueue's item says whether
- * the group has a message that is no version.
+ * the group has a message that is no version. If the group has a version with a higher ticket, the enqueue only takes a
+ * sequence for its id. It is never refused for lack of room, and its item says nothing of other messages.
  *
  * <p><b>Sweep</b> changes at most {@code limit} messages, in this order:
  *
@@ -546,9 +548,10 @@ public final class QueueTable extends ImageElement<QueueTable> {
             return first;
         }
         boolean isLatest = op.kind() == QueueOp.Enqueue.Kind.LATEST;
-        StoredMessage replaced =
-                isLatest ? contents.waitingVersion(op.messages().get(0).group().orElseThrow()) : null;
-        QueueAnswer refusal = refusal(op, replaced, now, fullAt);
+        String key = isLatest ? op.messages().get(0).group().orElseThrow() : "";
+        boolean isOutdated = isLatest && contents.hasVersionAbove(key, op.ticket());
+        StoredMessage replaced = isLatest && !isOutdated ? contents.waitingVersion(key) : null;
+        QueueAnswer refusal = isOutdated ? null : refusal(op, replaced, now, fullAt);
         if (refusal != null) {
             return refusal;
         }
@@ -560,7 +563,10 @@ public final class QueueTable extends ImageElement<QueueTable> {
         String suffix = "-" + hex(op.nonce(), 8);
         List<QueueAnswer.Enqueued.Item> items = new ArrayList<>(op.messages().size());
         for (NewMessage message : op.messages()) {
-            items.add(store(message, isLatest, suffix, now));
+            items.add(
+                    isOutdated
+                            ? new QueueAnswer.Enqueued.Item(idOf(contents.nextSequence(), suffix), false)
+                            : store(message, isLatest ? op.ticket() : null, suffix, now));
         }
         QueueAnswer.Enqueued answer = new QueueAnswer.Enqueued(items);
         memory.answered(op, answer, now);
@@ -612,7 +618,12 @@ public final class QueueTable extends ImageElement<QueueTable> {
         return fresh;
     }
 
-    private QueueAnswer.Enqueued.Item store(NewMessage message, boolean isVersion, String idSuffix, long now) {
+    private String idOf(long sequence, String suffix) {
+        return Long.toString(epoch, 36) + "-" + Long.toString(sequence, 36) + suffix;
+    }
+
+    /** @param ticket null if the message is no version */
+    private QueueAnswer.Enqueued.Item store(NewMessage message, Ticket ticket, String idSuffix, long now) {
         if (message.dedupId().isPresent()) {
             String known = memory.messageOf(message.dedupId().get(), now);
             if (known != null) {
@@ -620,7 +631,7 @@ public final class QueueTable extends ImageElement<QueueTable> {
             }
         }
         long sequence = contents.nextSequence();
-        String id = Long.toString(epoch, 36) + "-" + Long.toString(sequence, 36) + idSuffix;
+        String id = idOf(sequence, idSuffix);
         StoredMessage stored = new StoredMessage(
                 id,
                 sequence,
@@ -630,14 +641,14 @@ public final class QueueTable extends ImageElement<QueueTable> {
                 message.group(),
                 now,
                 expiry(now, message.ttlMillis(), deliveries.settings().retentionMillis()));
-        stored.isVersion = isVersion;
+        stored.ticket = ticket;
         if (message.delayMillis() > 0) {
             stored.state = MessageState.DELAYED;
             stored.dueMillis = now + message.delayMillis();
         }
         contents.add(stored);
         message.dedupId().ifPresent(dedupId -> memory.addId(dedupId, id, now));
-        return new QueueAnswer.Enqueued.Item(id, false, isVersion && contents.hasPlainMember(stored));
+        return new QueueAnswer.Enqueued.Item(id, false, stored.isVersion() && contents.hasPlainMember(stored));
     }
 
     private static long expiry(long now, long ttlMillis, long retentionMillis) {

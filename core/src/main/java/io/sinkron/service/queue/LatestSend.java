@@ -10,6 +10,7 @@ import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.cache.CacheRequest.Updater;
 import io.sinkron.machine.cache.CacheRequest.Updater.Change;
 import io.sinkron.machine.cache.CacheRequest.Updater.Present;
+import io.sinkron.machine.queue.QueueReply;
 import io.sinkron.machine.queue.QueueRequest;
 import io.sinkron.machine.queue.QueueTable;
 import io.sinkron.node.Call;
@@ -20,6 +21,7 @@ import io.sinkron.service.Refusals;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
+import io.sinkron.spi.Ticket;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -99,13 +101,20 @@ final class LatestSend {
         this.ttlMillis = Math.min(message.delayMillis() + LINGER_MILLIS, CacheConfig.MAX_TTL_MILLIS);
     }
 
-    /** Sends the message. The stage ends with any answer. */
-    CompletableFuture<Answer> enqueue(QueueOp.Enqueue.Kind kind) {
-        return ask(new QueueOp.Enqueue(
-                List.of(message), Optional.of(QueueOp.Remember.BY_NONCE), Sends.nonce(calls), kind));
+    /** Draws a {@link Ticket}, and sends the message as a version. The stage ends with any answer of its last step. */
+    CompletableFuture<Answer> asVersion() {
+        return ask(new QueueRequest.DrawTicket())
+                .thenCompose(answer -> answer instanceof QueueReply.Drawn drawn
+                        ? enqueue(QueueOp.Enqueue.Kind.LATEST, drawn.ticket())
+                        : CompletableFuture.completedFuture(answer));
     }
 
-    /** Returns the stored message in the answer of {@link #enqueue}, or throws its refusal. */
+    private CompletableFuture<Answer> enqueue(QueueOp.Enqueue.Kind kind, Ticket ticket) {
+        return ask(new QueueOp.Enqueue(
+                List.of(message), Optional.of(QueueOp.Remember.BY_NONCE), Sends.nonce(calls), kind, ticket));
+    }
+
+    /** Returns the stored message in the answer of an enqueue, or throws its refusal. */
     QueueAnswer.Enqueued.Item itemOf(Answer answer) {
         return Sends.stored(answer, List.of(message)).get(0);
     }
@@ -134,7 +143,7 @@ final class LatestSend {
 
     /** @param ticket has ended, perhaps with a failure */
     private CompletableFuture<String> send(CompletableFuture<Updated> ticket) {
-        return enqueue(QueueOp.Enqueue.Kind.PLAIN).thenCompose(answer -> {
+        return enqueue(QueueOp.Enqueue.Kind.PLAIN, Ticket.NONE).thenCompose(answer -> {
             String id = itemOf(answer).id();
             return ticket.thenCompose(written -> replace(written.version(), id))
                     .thenApply(done -> id)
@@ -158,8 +167,12 @@ final class LatestSend {
     }
 
     private CompletableFuture<Answer> ask(QueueOp operation) {
+        return ask(new QueueRequest.Operate(operation));
+    }
+
+    private CompletableFuture<Answer> ask(QueueRequest request) {
         return call.ask(
-                (number, deadline) -> new Call.Queue(number, deadline, queue, new QueueRequest.Operate(operation)),
+                (number, deadline) -> new Call.Queue(number, deadline, queue, request),
                 Long.MAX_VALUE,
                 answer -> answer);
     }

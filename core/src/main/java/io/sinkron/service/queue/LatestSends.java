@@ -7,13 +7,12 @@ import io.sinkron.service.Calls;
 import io.sinkron.service.Operation;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
-import io.sinkron.spi.QueueOp;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Chooses how a process makes {@code sendLatest}. It is one operation of the store. Where the cluster or its store is
+ * Chooses how a process makes {@code sendLatest}. It is one write to the store. Where the cluster or its store is
  * below feature level 4, it takes the steps of {@link LatestSend}. The store can't tell the messages of those steps
  * from plain ones. So where a new version follows a plain message, the call cancels the one that the line names.
  * Thread-safe.
@@ -43,8 +42,7 @@ final class LatestSends {
             return call.endWith(send.withLine()).future();
         }
         boolean hasLevel = calls.port().status().level() >= NeededLevel.SEND_LATEST.level();
-        return call.endWith(send.enqueue(QueueOp.Enqueue.Kind.LATEST)
-                        .thenCompose(answer -> answered(send, answer, hasLevel)))
+        return call.endWith(send.asVersion().thenCompose(answer -> answered(send, answer, hasLevel)))
                 .future();
     }
 

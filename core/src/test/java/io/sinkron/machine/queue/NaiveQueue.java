@@ -6,6 +6,7 @@ import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueAnswer.Delivery;
 import io.sinkron.spi.QueueOp;
+import io.sinkron.spi.Ticket;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -35,6 +36,7 @@ final class NaiveQueue {
         boolean isReserved;
         boolean isMarked;
         boolean isVersion;
+        Ticket ticket;
         boolean isPostponed;
         long turn;
     }
@@ -337,6 +339,13 @@ final class NaiveQueue {
                                 op.remember().get().key());
             }
         }
+        if (op.kind() == QueueOp.Enqueue.Kind.LATEST
+                && versions(op.messages().get(0)).anyMatch(e -> e.ticket.isAbove(op.ticket()))) {
+            mark = now;
+            String id = store(op.messages().get(0), op, now);
+            entries.removeIf(e -> e.id.equals(id));
+            return answered(op, List.of(new QueueAnswer.Enqueued.Item(id, false)), now);
+        }
         List<Entry> replaced = op.kind() != QueueOp.Enqueue.Kind.LATEST
                 ? List.of()
                 : versions(op.messages().get(0))
@@ -385,6 +394,10 @@ final class NaiveQueue {
                                     .anyMatch(e ->
                                             !e.isVersion && e.message.group().equals(message.group()))));
         }
+        return answered(op, items, now);
+    }
+
+    private QueueAnswer answered(QueueOp.Enqueue op, List<QueueAnswer.Enqueued.Item> items, long now) {
         QueueAnswer answer = new QueueAnswer.Enqueued(items);
         op.remember()
                 .ifPresent(r -> requests.put(name(op), new Remembered(new Object[] {r.fingerprint(), answer}, now)));
@@ -404,6 +417,7 @@ final class NaiveQueue {
         entry.sequence = ++sequence;
         entry.turn = sequence;
         entry.isVersion = op.kind() == QueueOp.Enqueue.Kind.LATEST;
+        entry.ticket = op.ticket();
         enqueued++;
         entry.id = Long.toString(epoch, 36) + "-" + Long.toString(sequence, 36) + "-"
                 + HexFormat.of().formatHex(op.nonce().array()).substring(0, 16);

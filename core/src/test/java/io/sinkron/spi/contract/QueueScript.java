@@ -6,6 +6,7 @@ import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
+import io.sinkron.spi.Ticket;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,7 +82,9 @@ public final class QueueScript {
     private QueueOp enqueue(int dice, int x, int y, boolean isAgain) {
         List<NewMessage> messages = messages(x, y);
         QueueOp.Enqueue.Kind kind = QueueOp.Enqueue.Kind.PLAIN;
+        Ticket ticket = Ticket.NONE;
         if (isLevelFour && dice < 10) {
+            ticket = new Ticket(dice % 2, y % 3);
             kind = QueueOp.Enqueue.Kind.LATEST;
             NewMessage m = messages.get(0);
             messages = List.of(new NewMessage(
@@ -95,7 +98,8 @@ public final class QueueScript {
         } else if (isLevelFour && dice < 13) {
             kind = QueueOp.Enqueue.Kind.EXCHANGE;
         }
-        return new QueueOp.Enqueue(messages, remember(x, y), isAgain && nonces > 0 ? nonce(nonces) : nonce(), kind);
+        return new QueueOp.Enqueue(
+                messages, remember(x, y), isAgain && nonces > 0 ? nonce(nonces) : nonce(), kind, ticket);
     }
 
     /** Of a message that was delivered before. */

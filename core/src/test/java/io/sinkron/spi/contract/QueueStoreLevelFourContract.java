@@ -2,6 +2,7 @@ package io.sinkron.spi.contract;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
@@ -12,6 +13,7 @@ import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueAnswer.Delivery;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueOp.Enqueue.Kind;
+import io.sinkron.spi.Ticket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +54,16 @@ public abstract class QueueStoreLevelFourContract extends QueueStoreFixture {
 
     private void latest(String body, long quietMillis) {
         assertInstanceOf(QueueAnswer.Enqueued.class, tryEnqueue(Kind.LATEST, member(body, 4, quietMillis)));
+    }
+
+    /** Sends a version, and returns its id. */
+    private String latest(String body, Ticket ticket) {
+        QueueOp enqueue =
+                new QueueOp.Enqueue(List.of(member(body, 4, 0)), Optional.empty(), nonce(), Kind.LATEST, ticket);
+        return assertInstanceOf(QueueAnswer.Enqueued.class, run(enqueue))
+                .items()
+                .get(0)
+                .id();
     }
 
     private void postpone(long delayMillis, Delivery delivery) {
@@ -184,6 +196,29 @@ public abstract class QueueStoreLevelFourContract extends QueueStoreFixture {
         latest("v4", 0);
         assertEquals("v4", receiveOne(0).body().asUtf8());
         assertInstanceOf(QueueAnswer.QueueFull.class, tryEnqueue(Kind.LATEST, member("v5", 4, 0)));
+    }
+
+    @Test
+    void theVersionWithTheHighestTicketStaysWheneverItArrives() {
+        rise();
+        latest("v1", new Ticket(1, 900));
+        latest("v3", new Ticket(2, 255));
+        String kept = latest("v5", new Ticket(2, 257));
+        assertNotEquals(kept, latest("v4", new Ticket(2, 256)));
+        latest("v2", new Ticket(1, 901));
+        assertEquals(List.of("v5"), drained());
+        assertEquals(4, stats().removed());
+    }
+
+    @Test
+    void aLateVersionNeedsNoRoomAndLetsTheOneInFlightReturn() {
+        rise();
+        run(new QueueOp.Configure(QueueSettings.defaults().maxLength(1)));
+        latest("v2", new Ticket(1, 2));
+        Delivery failed = receiveOne(0);
+        latest("v1", new Ticket(1, 1));
+        nack(0, failed);
+        assertEquals(List.of("v2"), drained());
     }
 
     @Test

@@ -32,6 +32,7 @@ import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.MessageState;
 import io.sinkron.queue.QueueService;
 import io.sinkron.queue.QueueSettings;
+import io.sinkron.queue.QueuedMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueInfo;
 import io.sinkron.spi.QueueOp;
@@ -228,6 +229,36 @@ class QueueCallsTest {
         assertEquals(1, node.warnings("could not replace"));
         assertEquals(
                 id, queue.peek(MessageState.DELAYED, "", 5).messages().get(1).id());
+    }
+
+    @Test
+    void aCancelledLatestSendThatArrivesLateReplacesNoLaterOne() {
+        Rule late = node.holdCalls(QueueOp.Enqueue.class).once();
+        CompletableFuture<String> first = queue.sendLatestAsync("k", "first", ofSeconds(5), CallOptions.DEFAULT);
+        late.awaitUse();
+        first.cancel(false);
+        queue.sendLatest("k", "second", ofSeconds(5));
+        late.end();
+        node.pass(100);
+        assertEquals(List.of("second"), delayed());
+    }
+
+    @Test
+    void latestSendsThatOverlapCountInTheOrderOfTheirCalls() {
+        Rule late = node.holdCalls(QueueOp.Enqueue.class).once();
+        List<CompletableFuture<String>> calls = Stream.of("first", "second", "third")
+                .map(value -> queue.sendLatestAsync("k", value, ofSeconds(5), CallOptions.DEFAULT))
+                .toList();
+        node.pass(100);
+        late.end();
+        assertEquals(3, calls.stream().map(CompletableFuture::join).distinct().count());
+        assertEquals(List.of("third"), delayed());
+    }
+
+    private List<String> delayed() {
+        return queue.peek(MessageState.DELAYED, "", 5).messages().stream()
+                .map(QueuedMessage::value)
+                .toList();
     }
 
     @Test

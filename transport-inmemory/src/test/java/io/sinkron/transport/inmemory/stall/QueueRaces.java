@@ -41,6 +41,7 @@ final class QueueRaces {
                 new Story("send with a deduplication id", race -> sendingAgain(race, true)),
                 new Story("sendLatest against a consumer", race -> sendingLatest(race, Duration.ZERO)),
                 new Story("sendLatest in its quiet time", race -> sendingLatest(race, LONG)),
+                new Story("sendLatest that is given up", QueueRaces::givingUpLatest),
                 new Story("ack", race -> settling(race, Delivery::ack)),
                 new Story("retry", race -> settling(race, delivery -> delivery.retry(LONG))),
                 new Story("postpone", race -> settling(race, delivery -> delivery.postpone(LONG))),
@@ -127,6 +128,29 @@ final class QueueRaces {
             boolean mayBeLast = left.contains("stalled") && !seen.contains("stalled");
             assertTrue(left.contains("rival") || mayBeLast, "the last version is gone; left are " + left);
             assertFalse(left.contains("first") && !race.isProcessStalled, "the first version has stayed: " + left);
+        };
+    }
+
+    /** The call is cancelled before the rival's begins. A step of it may still reach the store afterwards. */
+    private static void givingUpLatest(Race race) {
+        List<CompletableFuture<String>> begun = new ArrayList<>();
+        AtomicBoolean isRivalLater = new AtomicBoolean();
+        race.prepare = node -> configure(race, node, LONG);
+        race.call = node -> {
+            begun.add(queue(race, node).sendLatestAsync("key", "given up", LONG, PATIENT));
+            race.await(begun.get(0));
+        };
+        race.rival = node -> {
+            begun.forEach(call -> call.cancel(false));
+            isRivalLater.set(!begun.isEmpty());
+            queue(race, node).statsAsync(PATIENT).get();
+            queue(race, node).sendLatestAsync("key", "rival", LONG, PATIENT).get();
+        };
+        race.check = node -> {
+            List<String> left = waiting(queue(race, node));
+            assertTrue(
+                    isRivalLater.get() ? left.contains("rival") : !left.isEmpty(),
+                    "the last version is gone; left are " + left);
         };
     }
 
