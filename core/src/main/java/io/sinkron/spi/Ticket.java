@@ -12,9 +12,10 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param epoch the epoch of the owner's claim
  * @param number grows with each ticket of that owner
+ * @param step 0 in a ticket of the owner. A sender raises it to put a call behind an earlier one of its own
  */
 @NullMarked
-public record Ticket(long epoch, long number) {
+public record Ticket(long epoch, long number, long step) {
     /** The ticket of an enqueue that has drawn none. All others are higher. */
     public static final Ticket NONE = new Ticket(0, 0);
 
@@ -23,22 +24,36 @@ public record Ticket(long epoch, long number) {
      *
      * @param epoch 0 or more
      * @param number 0 or more
+     * @param step 0 or more
      * @throws IllegalArgumentException if a part is negative
      */
     public Ticket {
-        if (epoch < 0 || number < 0) {
+        if (epoch < 0 || number < 0 || step < 0) {
             throw new IllegalArgumentException(
-                    "a ticket has the epoch " + epoch + " and the number " + number + ", allowed are 0 or more");
+                    "a ticket has the parts " + epoch + ", " + number + " and " + step + ", allowed are 0 or more");
         }
     }
 
     /**
-     * Compares two tickets by their epochs, and then by their numbers.
+     * Creates a ticket of the owner.
+     *
+     * @param epoch 0 or more
+     * @param number 0 or more
+     */
+    public Ticket(long epoch, long number) {
+        this(epoch, number, 0);
+    }
+
+    /**
+     * Compares two tickets by their epochs, then by their numbers, and then by their steps.
      *
      * @param other a ticket of the same queue
      * @return whether this ticket is the higher one
      */
     public boolean isAbove(Ticket other) {
-        return epoch == other.epoch ? number > other.number : epoch > other.epoch;
+        if (epoch != other.epoch) {
+            return epoch > other.epoch;
+        }
+        return number != other.number ? number > other.number : step > other.step;
     }
 }

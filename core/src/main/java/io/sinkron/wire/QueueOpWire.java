@@ -187,11 +187,11 @@ public final class QueueOpWire {
     }
 
     static void writeTicket(WireWriter out, Ticket ticket) {
-        out.varint(ticket.epoch()).varint(ticket.number());
+        out.varint(ticket.epoch()).varint(ticket.number()).varint(ticket.step());
     }
 
     static Ticket readTicket(WireReader in) throws MalformedMessageException {
-        return new Ticket(natural(in, "epoch"), natural(in, "ticket"));
+        return new Ticket(natural(in, "epoch"), natural(in, "ticket"), natural(in, "step"));
     }
 
     private static QueueOp readReceive(WireReader in, Kind kind) throws MalformedMessageException {

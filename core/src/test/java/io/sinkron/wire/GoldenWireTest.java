@@ -99,7 +99,7 @@ class GoldenWireTest {
                 Optional.empty(),
                 Bytes.utf8("nonce"),
                 QueueOp.Enqueue.Kind.LATEST,
-                new Ticket(6, 7)));
+                new Ticket(6, 7, 8)));
         samples.with(QueueOp.Enqueue.class, enqueues.toArray());
     }
 

@@ -183,9 +183,10 @@ final class QueueArguments {
             add(isPlain ? StoredMessage.plain(tag, message) : StoredMessage.incoming(message));
         }
         if (op.kind() == QueueOp.Enqueue.Kind.LATEST) {
-            add(ByteBuffer.allocate(16)
+            add(ByteBuffer.allocate(3 * Long.BYTES)
                     .putLong(op.ticket().epoch())
                     .putLong(op.ticket().number())
+                    .putLong(op.ticket().step())
                     .array());
         }
         if (!isWhole) {

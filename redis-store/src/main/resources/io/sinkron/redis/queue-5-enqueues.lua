@@ -204,10 +204,14 @@ local function refusalOf(request, more, moreBytes, earlierBytes)
   return moreBytes > 0 and bytes.most > 0 and used + moreBytes > bytes.most and { 'b', bytes.most }
 end
 
--- Whether a ticket is higher than another. Each is an epoch and a number.
+-- Whether a ticket is higher than another. Both are numbers of the same length, high byte first. Lua compares strings by the locale.
 local function isAbove(ticket, other)
-  local epoch, drawn, otherEpoch, otherDrawn = unpackStruct('>I8I8I8I8', ticket .. other)
-  return epoch > otherEpoch or epoch == otherEpoch and drawn > otherDrawn
+  for i = 1, #ticket do
+    if byte(ticket, i) ~= byte(other, i) then
+      return byte(ticket, i) > byte(other, i)
+    end
+  end
+  return false
 end
 
 -- Makes a request's message the latest version of its group, and removes the version that isn't in flight. `coming` has only its key and itself, and

@@ -92,7 +92,7 @@ final class RandomOperations {
                 m.ttlMillis(),
                 Optional.empty(),
                 m.group().or(() -> Optional.of("g")));
-        Ticket ticket = new Ticket(Math.floorMod(number, 2), 200L * Math.floorMod(number, 3));
+        Ticket ticket = new Ticket(Math.floorMod(number, 2), 200L * Math.floorMod(number, 3), Math.floorMod(number, 5));
         return new QueueOp.Enqueue(
                 List.of(version), enqueue.remember(), enqueue.nonce(), QueueOp.Enqueue.Kind.LATEST, ticket);
     }

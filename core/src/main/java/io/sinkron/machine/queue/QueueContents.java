@@ -547,7 +547,7 @@ final class QueueContents {
         /** A group's own record; counted for each of its messages, because most groups are small. */
         private static final int GROUP_BYTES = 120;
 
-        private static final int TICKET_BYTES = 32;
+        private static final int TICKET_BYTES = 40;
 
         final String id;
         final long sequence;

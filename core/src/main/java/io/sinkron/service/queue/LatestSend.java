@@ -102,11 +102,16 @@ final class LatestSend {
     }
 
     /** Draws a {@link Ticket}, and sends the message as a version. The stage ends with any answer of its last step. */
-    CompletableFuture<Answer> asVersion() {
-        return ask(new QueueRequest.DrawTicket())
-                .thenCompose(answer -> answer instanceof QueueReply.Drawn drawn
-                        ? enqueue(QueueOp.Enqueue.Kind.LATEST, drawn.ticket())
-                        : CompletableFuture.completedFuture(answer));
+    CompletableFuture<Answer> asVersion(TicketOrder order) {
+        CompletableFuture<Answer> draw = ask(new QueueRequest.DrawTicket());
+        // A call that has ended sends nothing, so later calls needn't wait for its ticket.
+        CompletableFuture<Ticket> own = CompletableFuture.anyOf(draw, call.end())
+                .handle((first, failure) -> first instanceof QueueReply.Drawn drawn ? drawn.ticket() : Ticket.NONE);
+        CompletableFuture<Ticket> ordered = order.next(queue, message.group().orElseThrow(), own);
+        return draw.thenCompose(answer -> answer instanceof QueueReply.Drawn
+                ? call.inTime(ordered, Operation::tooLate)
+                        .thenCompose(ticket -> enqueue(QueueOp.Enqueue.Kind.LATEST, ticket))
+                : CompletableFuture.completedFuture(answer));
     }
 
     private CompletableFuture<Answer> enqueue(QueueOp.Enqueue.Kind kind, Ticket ticket) {

@@ -23,6 +23,7 @@ final class LatestSends {
     private static final long REFUSED_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final Calls calls;
+    private final TicketOrder order = new TicketOrder();
     private volatile long refusedUntilNanos;
 
     LatestSends(Calls calls) {
@@ -42,7 +43,7 @@ final class LatestSends {
             return call.endWith(send.withLine()).future();
         }
         boolean hasLevel = calls.port().status().level() >= NeededLevel.SEND_LATEST.level();
-        return call.endWith(send.asVersion().thenCompose(answer -> answered(send, answer, hasLevel)))
+        return call.endWith(send.asVersion(order).thenCompose(answer -> answered(send, answer, hasLevel)))
                 .future();
     }
 

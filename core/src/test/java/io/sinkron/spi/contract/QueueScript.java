@@ -84,7 +84,7 @@ public final class QueueScript {
         QueueOp.Enqueue.Kind kind = QueueOp.Enqueue.Kind.PLAIN;
         Ticket ticket = Ticket.NONE;
         if (isLevelFour && dice < 10) {
-            ticket = new Ticket(dice % 2, y % 3);
+            ticket = new Ticket(dice % 2, y % 3, x % 3);
             kind = QueueOp.Enqueue.Kind.LATEST;
             NewMessage m = messages.get(0);
             messages = List.of(new NewMessage(

@@ -202,8 +202,8 @@ public abstract class QueueStoreLevelFourContract extends QueueStoreFixture {
     void theVersionWithTheHighestTicketStaysWheneverItArrives() {
         rise();
         latest("v1", new Ticket(1, 900));
-        latest("v3", new Ticket(2, 255));
-        String kept = latest("v5", new Ticket(2, 257));
+        latest("v3", new Ticket(2, 255, 9));
+        String kept = latest("v5", new Ticket(2, 256, 1));
         assertNotEquals(kept, latest("v4", new Ticket(2, 256)));
         latest("v2", new Ticket(1, 901));
         assertEquals(List.of("v5"), drained());

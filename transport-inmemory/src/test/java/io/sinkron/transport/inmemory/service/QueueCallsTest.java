@@ -21,6 +21,7 @@ import io.sinkron.Refusal;
 import io.sinkron.UnavailableException;
 import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.queue.QueueReply;
+import io.sinkron.machine.queue.QueueRequest;
 import io.sinkron.machine.queue.QueueRequest.Dequeue;
 import io.sinkron.node.Call;
 import io.sinkron.queue.ClientQueues;
@@ -243,9 +244,10 @@ class QueueCallsTest {
         assertEquals(List.of("second"), delayed());
     }
 
-    @Test
-    void latestSendsThatOverlapCountInTheOrderOfTheirCalls() {
-        Rule late = node.holdCalls(QueueOp.Enqueue.class).once();
+    @ParameterizedTest
+    @ValueSource(classes = {QueueRequest.DrawTicket.class, QueueOp.Enqueue.class})
+    void latestSendsThatOverlapCountInTheOrderOfTheirCalls(Class<?> overtaken) {
+        Rule late = node.holdCalls(overtaken).once();
         List<CompletableFuture<String>> calls = Stream.of("first", "second", "third")
                 .map(value -> queue.sendLatestAsync("k", value, ofSeconds(5), CallOptions.DEFAULT))
                 .toList();
@@ -253,6 +255,32 @@ class QueueCallsTest {
         late.end();
         assertEquals(3, calls.stream().map(CompletableFuture::join).distinct().count());
         assertEquals(List.of("third"), delayed());
+    }
+
+    @Test
+    void aLatestSendBehindAStalledOneEndsByItsDeadlineAndOtherKeysGoOn() {
+        Rule stalled = node.holdCalls(QueueRequest.DrawTicket.class).once();
+        CompletableFuture<String> first =
+                queue.sendLatestAsync("k", "first", ofSeconds(60), CallOptions.DEFAULT.within(ofSeconds(30)));
+        queue.sendLatest("other", "other", ofSeconds(60));
+        assertThrows(UnavailableException.class, () -> queue.sendLatest("k", "refused", ofSeconds(60)));
+        stalled.end();
+        first.join();
+        node.pass(100);
+        assertEquals(List.of("other", "first"), delayed());
+    }
+
+    @Test
+    void aLatestSendThatIsRefusedOrCancelledHoldsUpNoLaterOne() {
+        node.answer(QueueRequest.DrawTicket.class, UNAVAILABLE).once();
+        assertThrows(UnavailableException.class, () -> queue.sendLatest("k", "refused", ofSeconds(5)));
+        Rule stalled = node.holdCalls(QueueRequest.DrawTicket.class).once();
+        queue.sendLatestAsync("k", "cancelled", ofSeconds(5), CallOptions.DEFAULT)
+                .cancel(false);
+        queue.sendLatest("k", "last", ofSeconds(5));
+        stalled.end();
+        node.pass(100);
+        assertEquals(List.of("last"), delayed());
     }
 
     private List<String> delayed() {

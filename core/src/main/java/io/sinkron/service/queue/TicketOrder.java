@@ -1,0 +1,38 @@
+package io.sinkron.service.queue;
+
+import io.sinkron.spi.Ticket;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Keeps the tickets of one process's overlapping {@code sendLatest} calls in the order of those calls. Their requests
+ * can overtake each other when a connection breaks or the queue's owner changes. A key has an entry only while a call
+ * waits for its ticket. Thread-safe.
+ */
+@NullMarked
+final class TicketOrder {
+    private record Key(String queue, String group) {}
+
+    private final Map<Key, CompletableFuture<Ticket>> last = new ConcurrentHashMap<>();
+
+    /**
+     * Returns the ticket for a new call, once the key's earlier calls have theirs.
+     *
+     * @param drawn must end without a failure: with the owner's ticket, or with {@link Ticket#NONE}
+     */
+    @SuppressWarnings("FutureReturnValueIgnored") // the removal can't fail
+    CompletableFuture<Ticket> next(String queue, String group, CompletableFuture<Ticket> drawn) {
+        Key key = new Key(queue, group);
+        CompletableFuture<Ticket> ticket =
+                last.merge(key, drawn, (earlier, own) -> earlier.thenCombine(own, TicketOrder::behind));
+        ticket.thenRun(() -> last.remove(key, ticket));
+        return ticket;
+    }
+
+    /** A raised step stays below all tickets that the owner gives out later. */
+    private static Ticket behind(Ticket earlier, Ticket own) {
+        return own.isAbove(earlier) ? own : new Ticket(earlier.epoch(), earlier.number(), earlier.step() + 1);
+    }
+}
