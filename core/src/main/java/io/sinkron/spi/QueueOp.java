@@ -49,9 +49,9 @@ public sealed interface QueueOp {
      * @param remember with it, a repetition gets the first answer and no second effect
      * @param nonce 16 random bytes; part of the message ids
      * @param kind how the messages relate to those in the queue
-     * @param ticket the rank of a {@link Kind#LATEST} message; {@link Ticket#NONE} for the other kinds
+     * @param ticket the rank of a {@link Kind#LATEST} message; {@link VersionTicket#NONE} for the other kinds
      */
-    record Enqueue(List<NewMessage> messages, Optional<Remember> remember, Bytes nonce, Kind kind, Ticket ticket)
+    record Enqueue(List<NewMessage> messages, Optional<Remember> remember, Bytes nonce, Kind kind, VersionTicket ticket)
             implements QueueOp {
         /**
          * Makes an immutable copy.
@@ -74,7 +74,7 @@ public sealed interface QueueOp {
                 throw new IllegalArgumentException(
                         "an enqueue of the kind LATEST takes one message, with a group and without a deduplication id");
             }
-            if (!Objects.requireNonNull(ticket, "ticket").equals(Ticket.NONE) && kind != Kind.LATEST) {
+            if (!Objects.requireNonNull(ticket, "ticket").equals(VersionTicket.NONE) && kind != Kind.LATEST) {
                 throw new IllegalArgumentException("an enqueue of the kind " + kind + " takes no ticket");
             }
         }
@@ -88,7 +88,7 @@ public sealed interface QueueOp {
          * @param kind how the messages relate to those in the queue
          */
         public Enqueue(List<NewMessage> messages, Optional<Remember> remember, Bytes nonce, Kind kind) {
-            this(messages, remember, nonce, kind, Ticket.NONE);
+            this(messages, remember, nonce, kind, VersionTicket.NONE);
         }
 
         /**
@@ -114,7 +114,7 @@ public sealed interface QueueOp {
              * delayed. A version that is in flight is removed when it would return to the queue. The group's other
              * messages stay. The new version may use the room of the one that it replaces.
              *
-             * <p>If the group has a version with a higher {@link Ticket}, in any state, the new message counts as
+             * <p>If the group has a version with a higher {@link VersionTicket}, in any state, the new message counts as
              * replaced already. It gets an id, needs no room, and removes nothing.
              */
             LATEST,

@@ -8,7 +8,7 @@ import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueOp.Receive.Kind;
-import io.sinkron.spi.Ticket;
+import io.sinkron.spi.VersionTicket;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -178,7 +178,7 @@ public final class QueueOpWire {
         List<NewMessage> messages = in.list(MIN_MESSAGE_BYTES, QueueOpWire::readMessage);
         Optional<QueueOp.Remember> remember = readRemember(in);
         Bytes nonce = in.bytes();
-        Ticket ticket = kind == QueueOp.Enqueue.Kind.LATEST ? readTicket(in) : Ticket.NONE;
+        VersionTicket ticket = kind == QueueOp.Enqueue.Kind.LATEST ? readTicket(in) : VersionTicket.NONE;
         try {
             return new QueueOp.Enqueue(messages, remember, nonce, kind, ticket);
         } catch (IllegalArgumentException e) {
@@ -186,12 +186,15 @@ public final class QueueOpWire {
         }
     }
 
-    static void writeTicket(WireWriter out, Ticket ticket) {
-        out.varint(ticket.epoch()).varint(ticket.number()).varint(ticket.step());
+    static void writeTicket(WireWriter out, VersionTicket ticket) {
+        out.varint(ticket.epoch())
+                .fixed64(ticket.series())
+                .varint(ticket.number())
+                .varint(ticket.step());
     }
 
-    static Ticket readTicket(WireReader in) throws MalformedMessageException {
-        return new Ticket(natural(in, "epoch"), natural(in, "ticket"), natural(in, "step"));
+    static VersionTicket readTicket(WireReader in) throws MalformedMessageException {
+        return new VersionTicket(natural(in, "epoch"), in.fixed64(), natural(in, "ticket"), natural(in, "step"));
     }
 
     private static QueueOp readReceive(WireReader in, Kind kind) throws MalformedMessageException {

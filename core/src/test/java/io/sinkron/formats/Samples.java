@@ -5,7 +5,7 @@ import io.sinkron.NodeId;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockOwner;
 import io.sinkron.lock.LockStatus.Holder;
-import io.sinkron.spi.Ticket;
+import io.sinkron.spi.VersionTicket;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -35,7 +35,7 @@ public final class Samples {
     public Samples() {
         LockOwner owner = new LockOwner("session", "name");
         with(Holder.class, new Holder(owner, LockMode.SHARED, 3, 4), new Holder(owner, LockMode.EXCLUSIVE, 3, 4));
-        with(Ticket.class, Ticket.NONE, new Ticket(1, 2));
+        with(VersionTicket.class, VersionTicket.NONE, new VersionTicket(1, -2, 3, 4));
     }
 
     /** Uses these values for a type, instead of making some. */

@@ -43,7 +43,7 @@ import io.sinkron.spi.Message;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
-import io.sinkron.spi.Ticket;
+import io.sinkron.spi.VersionTicket;
 import io.sinkron.wire.ImageWire.AnswerWire;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -99,7 +99,7 @@ class GoldenWireTest {
                 Optional.empty(),
                 Bytes.utf8("nonce"),
                 QueueOp.Enqueue.Kind.LATEST,
-                new Ticket(6, 7, 8)));
+                new VersionTicket(6, -7, 8, 9)));
         samples.with(QueueOp.Enqueue.class, enqueues.toArray());
     }
 

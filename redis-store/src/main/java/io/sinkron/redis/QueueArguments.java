@@ -183,8 +183,9 @@ final class QueueArguments {
             add(isPlain ? StoredMessage.plain(tag, message) : StoredMessage.incoming(message));
         }
         if (op.kind() == QueueOp.Enqueue.Kind.LATEST) {
-            add(ByteBuffer.allocate(3 * Long.BYTES)
+            add(ByteBuffer.allocate(4 * Long.BYTES)
                     .putLong(op.ticket().epoch())
+                    .putLong(op.ticket().series())
                     .putLong(op.ticket().number())
                     .putLong(op.ticket().step())
                     .array());

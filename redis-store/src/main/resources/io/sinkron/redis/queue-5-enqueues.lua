@@ -204,11 +204,12 @@ local function refusalOf(request, more, moreBytes, earlierBytes)
   return moreBytes > 0 and bytes.most > 0 and used + moreBytes > bytes.most and { 'b', bytes.most }
 end
 
--- Whether a ticket is higher than another. Both are numbers of the same length, high byte first. Lua compares strings by the locale.
+-- Whether a ticket is higher than another. Each has an epoch, a series, a number and a step, of 8 bytes with the high one first.
 local function isAbove(ticket, other)
   for i = 1, #ticket do
     if byte(ticket, i) ~= byte(other, i) then
-      return byte(ticket, i) > byte(other, i)
+      local isOtherSeries = i > 8 and i <= 16
+      return not isOtherSeries and byte(ticket, i) > byte(other, i)
     end
   end
   return false
@@ -221,12 +222,13 @@ local function replaceVersion(request, coming)
   local k, message = coming[1], coming[2]
   local group = unpackStruct('>I4c0', message, select(5, unpackStruct(NEW, message)))
   local versions = startingWith(MEMBERS, versionsOf(group))
-  local old = versions[1] and sub(versions[#versions], -12) -- an earlier one is in flight
-  local highest = old and call('HGET', GROUPS, '*' .. old)
-  if highest and isAbove(highest, request.ticket) then
-    coming[1], coming[2] = nil, nil
-    return false, false
+  for i = 1, #versions do
+    if isAbove(call('HGET', GROUPS, '*' .. sub(versions[i], -12)) or '', request.ticket) then
+      coming[1], coming[2] = nil, nil
+      return false, false
+    end
   end
+  local old = versions[1] and sub(versions[#versions], -12) -- an earlier one is in flight
   local m = old and not call('ZSCORE', FLIGHT, old) and load(old)
   local moreBytes = countedOf(message, request.tag) - (m and bytes.of(call('HSTRLEN', BODY, old)) or 0)
   local refusal = isFull and moreBytes > 0 and outOfMemory() or refusalOf(request, m and 0 or 1, moreBytes)

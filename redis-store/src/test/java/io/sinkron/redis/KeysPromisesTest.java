@@ -41,6 +41,8 @@ class KeysPromisesTest {
             try (Sinkron old = newCluster(redis)) {
                 old.awaitReady(Duration.ofSeconds(30));
                 old.queue("jobs", Codec.utf8()).send("old");
+                old.queue("jobs", Codec.utf8()).sendLatest("key", "v1", Duration.ZERO);
+                old.queue("jobs", Codec.utf8()).sendLatest("key", "v2", Duration.ZERO);
             }
             try (Sinkron node = newCluster(redis)) {
                 Matcher advice = HAND_OVER.matcher("");
@@ -57,8 +59,10 @@ class KeysPromisesTest {
                 while (!node.cluster().isReady()) {
                     Thread.sleep(20);
                 }
+                // Both clusters claim the queue with the same epoch, and count their tickets from 1.
+                jobs.sendLatest("key", "v3", Duration.ZERO);
                 assertEquals(
-                        List.of("old"),
+                        List.of("old", "v3"),
                         jobs.receive(10, Duration.ofSeconds(10)).stream()
                                 .map(Delivery::value)
                                 .toList());

@@ -7,7 +7,7 @@ import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
-import io.sinkron.spi.Ticket;
+import io.sinkron.spi.VersionTicket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,7 +92,11 @@ final class RandomOperations {
                 m.ttlMillis(),
                 Optional.empty(),
                 m.group().or(() -> Optional.of("g")));
-        Ticket ticket = new Ticket(Math.floorMod(number, 2), 200L * Math.floorMod(number, 3), Math.floorMod(number, 5));
+        VersionTicket ticket = new VersionTicket(
+                Math.floorMod(number, 2),
+                number % 11 == 0 ? -1 : 1,
+                200L * Math.floorMod(number, 3),
+                Math.floorMod(number, 5));
         return new QueueOp.Enqueue(
                 List.of(version), enqueue.remember(), enqueue.nonce(), QueueOp.Enqueue.Kind.LATEST, ticket);
     }

@@ -16,6 +16,7 @@ import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueStore;
+import io.sinkron.spi.VersionTicket;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -139,6 +140,27 @@ class RedisQueueStoreTest {
         run(mine.queueStore(), "q", StoreCalls.ackOf(answers.get(2)));
         String keys = SharedRedis.process().command("KEYS", prefix + ":{q}*");
         assertTrue(keys.startsWith("*1\r\n"), keys);
+    }
+
+    @Test
+    void versionsLeaveNoTicketsHoweverTheyEnd() throws Exception {
+        QueueStore store = mine.queueStore();
+        List<QueueAnswer> answers =
+                run(store, "q", new QueueOp.Claim(), version(2), version(3), version(1), receive(1));
+        run(store, "q", StoreCalls.ackOf(answers.get(4)), version(4));
+        assertEquals(":2\r\n", SharedRedis.process().command("HLEN", prefix + ":{q}:groups"), "a group and a ticket");
+        run(store, "q", new QueueOp.Redrive("other", 0));
+        assertEquals(":0\r\n", SharedRedis.process().command("HLEN", prefix + ":{q}:groups"));
+    }
+
+    private static QueueOp version(long number) {
+        NewMessage message = new NewMessage(Bytes.utf8("x"), Map.of(), 4, 0, 0, Optional.empty(), Optional.of("key"));
+        return new QueueOp.Enqueue(
+                List.of(message),
+                Optional.empty(),
+                StoreCalls.nonce(),
+                QueueOp.Enqueue.Kind.LATEST,
+                new VersionTicket(EPOCH, 1, number, 0));
     }
 
     @Test

@@ -16,7 +16,7 @@ import io.sinkron.spi.QueueAnswer.Delivery;
 import io.sinkron.spi.QueueAnswer.Moves.Move;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueOp.Place;
-import io.sinkron.spi.Ticket;
+import io.sinkron.spi.VersionTicket;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -135,7 +135,7 @@ final class QueueContents {
     }
 
     /** Whether a group has a version with a higher ticket. */
-    boolean hasVersionAbove(String name, Ticket ticket) {
+    boolean hasVersionAbove(String name, VersionTicket ticket) {
         Group group = groups.get(name);
         // planted: stall-04
         return group != null && group.versions.stream().anyMatch(version -> version.ticket.isAbove(ticket));
@@ -547,7 +547,7 @@ final class QueueContents {
         /** A group's own record; counted for each of its messages, because most groups are small. */
         private static final int GROUP_BYTES = 120;
 
-        private static final int TICKET_BYTES = 40;
+        private static final int TICKET_BYTES = 48;
 
         final String id;
         final long sequence;
@@ -587,7 +587,7 @@ final class QueueContents {
         boolean isMarked;
 
         /** Its rank among the versions of its group; null if it is no version. Set before the message is added. */
-        Ticket ticket;
+        VersionTicket ticket;
 
         /** Its position among the ready messages of its priority: its sequence, or a later one after a postponement. */
         long turn;

@@ -18,7 +18,8 @@ import io.sinkron.machine.queue.Work.Stage;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
-import io.sinkron.spi.Ticket;
+import io.sinkron.spi.VersionTicket;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -77,7 +78,8 @@ final class QueueOwner {
     private Ring ring;
     private boolean isLeaseValid;
     private long nextOperation = 1;
-    private long nextTicket = 1;
+    private long ticketSeries;
+    private long tickets;
 
     QueueOwner(QueueBrokerOptions options, NodeId self, OwnerState state, Nonces nonces) {
         this.options = options;
@@ -762,11 +764,18 @@ final class QueueOwner {
         } else if (answer instanceof QueueAnswer.Counted counted && work.request instanceof QueueRequest.Describe) {
             state.finish(work, new QueueReply.Description(queue.name, self, queue.claim, counted));
         } else if (work.request instanceof QueueRequest.DrawTicket) {
-            // The store has just served a read under this claim, so no later owner had given out a ticket before.
-            state.finish(work, new QueueReply.Drawn(new Ticket(queue.claim, nextTicket++)));
+            state.finish(work, new QueueReply.Drawn(nextTicket(queue)));
         } else {
             state.finish(work, RequestRules.answerOf(work.request, work.maybeDone, answer));
         }
+    }
+
+    /** The store has just served a read under the queue's claim, so no later owner had given out a ticket before. */
+    private VersionTicket nextTicket(OwnedQueue queue) {
+        if (tickets == 0) {
+            ticketSeries = ByteBuffer.wrap(nonces.next().array()).getLong();
+        }
+        return new VersionTicket(queue.claim, ticketSeries, ++tickets, 0);
     }
 
     private static boolean isPurge(Work work) {
@@ -956,7 +965,7 @@ final class QueueOwner {
                 bytes += work.sizeBytes;
                 pending.remove();
                 work.stage = Work.Stage.IN_STORE;
-                if (work.isRead() && !endsWithSweep(steps)) {
+                if (work.needsSweep() && !endsWithSweep(steps)) {
                     addSweep(queue, steps);
                 }
                 steps.add(new Step(Purpose.REQUEST, work.operation(nonces, level), work));

@@ -6,7 +6,7 @@ import io.sinkron.common.HeapSize;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueInfo;
-import io.sinkron.spi.Ticket;
+import io.sinkron.spi.VersionTicket;
 import java.util.List;
 
 /** Answers of the queue service that are not one store operation's. Immutable. */
@@ -97,5 +97,5 @@ public sealed interface QueueReply extends Answer {
     record Description(String queue, NodeId owner, long epoch, QueueAnswer.Counted counted) implements QueueReply {}
 
     /** The ticket for one call of {@code sendLatest}. */
-    record Drawn(Ticket ticket) implements QueueReply {}
+    record Drawn(VersionTicket ticket) implements QueueReply {}
 }

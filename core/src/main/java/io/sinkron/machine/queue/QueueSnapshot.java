@@ -5,7 +5,7 @@ import io.sinkron.machine.image.ImageWalk.ImageRecord;
 import io.sinkron.queue.MessageState;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.QueueAnswer;
-import io.sinkron.spi.Ticket;
+import io.sinkron.spi.VersionTicket;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -105,7 +105,7 @@ public record QueueSnapshot(String name, long epoch, Optional<Contents> contents
             String consumer,
             boolean isReserved,
             boolean isMarked,
-            Optional<Ticket> ticket,
+            Optional<VersionTicket> ticket,
             long turn) {}
 
     /** A dedup id, the id of its message, and the time at which it was stored. */

@@ -18,7 +18,7 @@ import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueAnswer.Delivery;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueOp.Place;
-import io.sinkron.spi.Ticket;
+import io.sinkron.spi.VersionTicket;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -623,7 +623,7 @@ public final class QueueTable extends ImageElement<QueueTable> {
     }
 
     /** @param ticket null if the message is no version */
-    private QueueAnswer.Enqueued.Item store(NewMessage message, Ticket ticket, String idSuffix, long now) {
+    private QueueAnswer.Enqueued.Item store(NewMessage message, VersionTicket ticket, String idSuffix, long now) {
         if (message.dedupId().isPresent()) {
             String known = memory.messageOf(message.dedupId().get(), now);
             if (known != null) {

@@ -183,6 +183,10 @@ final class Work {
     }
 
     /** Whether a sweep must come first, so that the answer shows the present state. */
+    boolean needsSweep() {
+        return isRead() && !(request instanceof QueueRequest.DrawTicket);
+    }
+
     boolean isRead() {
         return !(request instanceof QueueRequest.Dequeue) && RequestRules.isHarmless(request);
     }

@@ -21,7 +21,7 @@ import io.sinkron.service.Refusals;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
-import io.sinkron.spi.Ticket;
+import io.sinkron.spi.VersionTicket;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -101,20 +101,22 @@ final class LatestSend {
         this.ttlMillis = Math.min(message.delayMillis() + LINGER_MILLIS, CacheConfig.MAX_TTL_MILLIS);
     }
 
-    /** Draws a {@link Ticket}, and sends the message as a version. The stage ends with any answer of its last step. */
+    /** Draws a ticket, and sends the message as a version. The stage ends with any answer of its last step. */
     CompletableFuture<Answer> asVersion(TicketOrder order) {
         CompletableFuture<Answer> draw = ask(new QueueRequest.DrawTicket());
         // A call that has ended sends nothing, so later calls needn't wait for its ticket.
-        CompletableFuture<Ticket> own = CompletableFuture.anyOf(draw, call.end())
-                .handle((first, failure) -> first instanceof QueueReply.Drawn drawn ? drawn.ticket() : Ticket.NONE);
-        CompletableFuture<Ticket> ordered = order.next(queue, message.group().orElseThrow(), own);
+        CompletableFuture<VersionTicket> own = CompletableFuture.anyOf(draw, call.end())
+                .handle((first, failure) ->
+                        first instanceof QueueReply.Drawn drawn ? drawn.ticket() : VersionTicket.NONE);
+        CompletableFuture<VersionTicket> ordered =
+                order.next(queue, message.group().orElseThrow(), own);
         return draw.thenCompose(answer -> answer instanceof QueueReply.Drawn
                 ? call.inTime(ordered, Operation::tooLate)
                         .thenCompose(ticket -> enqueue(QueueOp.Enqueue.Kind.LATEST, ticket))
                 : CompletableFuture.completedFuture(answer));
     }
 
-    private CompletableFuture<Answer> enqueue(QueueOp.Enqueue.Kind kind, Ticket ticket) {
+    private CompletableFuture<Answer> enqueue(QueueOp.Enqueue.Kind kind, VersionTicket ticket) {
         return ask(new QueueOp.Enqueue(
                 List.of(message), Optional.of(QueueOp.Remember.BY_NONCE), Sends.nonce(calls), kind, ticket));
     }
@@ -148,7 +150,7 @@ final class LatestSend {
 
     /** @param ticket has ended, perhaps with a failure */
     private CompletableFuture<String> send(CompletableFuture<Updated> ticket) {
-        return enqueue(QueueOp.Enqueue.Kind.PLAIN, Ticket.NONE).thenCompose(answer -> {
+        return enqueue(QueueOp.Enqueue.Kind.PLAIN, VersionTicket.NONE).thenCompose(answer -> {
             String id = itemOf(answer).id();
             return ticket.thenCompose(written -> replace(written.version(), id))
                     .thenApply(done -> id)

@@ -1,6 +1,6 @@
 package io.sinkron.service.queue;
 
-import io.sinkron.spi.Ticket;
+import io.sinkron.spi.VersionTicket;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,24 +15,26 @@ import org.jspecify.annotations.NullMarked;
 final class TicketOrder {
     private record Key(String queue, String group) {}
 
-    private final Map<Key, CompletableFuture<Ticket>> last = new ConcurrentHashMap<>();
+    private final Map<Key, CompletableFuture<VersionTicket>> last = new ConcurrentHashMap<>();
 
     /**
      * Returns the ticket for a new call, once the key's earlier calls have theirs.
      *
-     * @param drawn must end without a failure: with the owner's ticket, or with {@link Ticket#NONE}
+     * @param drawn must end without a failure: with the owner's ticket, or with {@link VersionTicket#NONE}
      */
     @SuppressWarnings("FutureReturnValueIgnored") // the removal can't fail
-    CompletableFuture<Ticket> next(String queue, String group, CompletableFuture<Ticket> drawn) {
+    CompletableFuture<VersionTicket> next(String queue, String group, CompletableFuture<VersionTicket> drawn) {
         Key key = new Key(queue, group);
-        CompletableFuture<Ticket> ticket =
+        CompletableFuture<VersionTicket> ticket =
                 last.merge(key, drawn, (earlier, own) -> earlier.thenCombine(own, TicketOrder::behind));
         ticket.thenRun(() -> last.remove(key, ticket));
         return ticket;
     }
 
     /** A raised step stays below all tickets that the owner gives out later. */
-    private static Ticket behind(Ticket earlier, Ticket own) {
-        return own.isAbove(earlier) ? own : new Ticket(earlier.epoch(), earlier.number(), earlier.step() + 1);
+    private static VersionTicket behind(VersionTicket earlier, VersionTicket own) {
+        return earlier.isAbove(own)
+                ? new VersionTicket(earlier.epoch(), earlier.series(), earlier.number(), earlier.step() + 1)
+                : own;
     }
 }

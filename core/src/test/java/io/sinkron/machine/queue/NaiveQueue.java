@@ -6,7 +6,7 @@ import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueAnswer.Delivery;
 import io.sinkron.spi.QueueOp;
-import io.sinkron.spi.Ticket;
+import io.sinkron.spi.VersionTicket;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -36,7 +36,7 @@ final class NaiveQueue {
         boolean isReserved;
         boolean isMarked;
         boolean isVersion;
-        Ticket ticket;
+        VersionTicket ticket;
         boolean isPostponed;
         long turn;
     }

@@ -1,5 +1,6 @@
 package io.sinkron.machine.queue;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,17 +8,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.machine.queue.BrokerCluster.Host;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
-import io.sinkron.spi.Ticket;
+import io.sinkron.spi.VersionTicket;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Each ticket of a queue is higher than all that were drawn before it. */
 class TicketsTest extends BrokerScenario {
     private static final QueueRequest DRAW = new QueueRequest.DrawTicket();
 
-    private Ticket last = Ticket.NONE;
+    private VersionTicket last = VersionTicket.NONE;
 
     private void drawsHigher(Host host) {
-        Ticket ticket = assertInstanceOf(QueueReply.Drawn.class, cluster.await(host, "q", DRAW))
+        VersionTicket ticket = assertInstanceOf(QueueReply.Drawn.class, cluster.await(host, "q", DRAW))
                 .ticket();
         assertTrue(ticket.isAbove(last), ticket + " follows " + last);
         last = ticket;
@@ -44,6 +47,15 @@ class TicketsTest extends BrokerScenario {
         cluster.installEverywhere(cluster.viewOf(2, "n1", "n2", "n3"));
         owner.lease(true);
         drawsHigher(other);
+    }
+
+    @Test
+    void aTicketCostsOneReadOfTheStore() {
+        cluster.await(owner, "q", enqueue("first"));
+        List<QueueOp> operations = new ArrayList<>();
+        cluster.witnesses.add((queue, operation, answer) -> operations.add(operation));
+        drawsHigher(other);
+        assertEquals(List.of(new QueueOp.Stats()), operations);
     }
 
     @Test

@@ -6,7 +6,7 @@ import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
-import io.sinkron.spi.Ticket;
+import io.sinkron.spi.VersionTicket;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,9 +82,9 @@ public final class QueueScript {
     private QueueOp enqueue(int dice, int x, int y, boolean isAgain) {
         List<NewMessage> messages = messages(x, y);
         QueueOp.Enqueue.Kind kind = QueueOp.Enqueue.Kind.PLAIN;
-        Ticket ticket = Ticket.NONE;
+        VersionTicket ticket = VersionTicket.NONE;
         if (isLevelFour && dice < 10) {
-            ticket = new Ticket(dice % 2, y % 3, x % 3);
+            ticket = new VersionTicket(dice % 2, dice / 8, y % 3, x % 3);
             kind = QueueOp.Enqueue.Kind.LATEST;
             NewMessage m = messages.get(0);
             messages = List.of(new NewMessage(

@@ -13,7 +13,7 @@ import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueAnswer.Delivery;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueOp.Enqueue.Kind;
-import io.sinkron.spi.Ticket;
+import io.sinkron.spi.VersionTicket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +57,7 @@ public abstract class QueueStoreLevelFourContract extends QueueStoreFixture {
     }
 
     /** Sends a version, and returns its id. */
-    private String latest(String body, Ticket ticket) {
+    private String latest(String body, VersionTicket ticket) {
         QueueOp enqueue =
                 new QueueOp.Enqueue(List.of(member(body, 4, 0)), Optional.empty(), nonce(), Kind.LATEST, ticket);
         return assertInstanceOf(QueueAnswer.Enqueued.class, run(enqueue))
@@ -201,22 +201,30 @@ public abstract class QueueStoreLevelFourContract extends QueueStoreFixture {
     @Test
     void theVersionWithTheHighestTicketStaysWheneverItArrives() {
         rise();
-        latest("v1", new Ticket(1, 900));
-        latest("v3", new Ticket(2, 255, 9));
-        String kept = latest("v5", new Ticket(2, 256, 1));
-        assertNotEquals(kept, latest("v4", new Ticket(2, 256)));
-        latest("v2", new Ticket(1, 901));
+        latest("v1", new VersionTicket(1, 8, 900, 0));
+        latest("v3", new VersionTicket(2, 7, 255, 9));
+        String kept = latest("v5", new VersionTicket(2, 7, 256, 1));
+        assertNotEquals(kept, latest("v4", new VersionTicket(2, 7, 256, 0)));
+        latest("v2", new VersionTicket(1, 8, 901, 0));
         assertEquals(List.of("v5"), drained());
         assertEquals(4, stats().removed());
+    }
+
+    @Test
+    void ofTwoSeriesInOneEpochTheLaterArrivalStays() {
+        rise();
+        latest("v1", new VersionTicket(1, 9, 900, 0));
+        latest("v2", new VersionTicket(1, 8, 1, 0));
+        assertEquals(List.of("v2"), drained());
     }
 
     @Test
     void aLateVersionNeedsNoRoomAndLetsTheOneInFlightReturn() {
         rise();
         run(new QueueOp.Configure(QueueSettings.defaults().maxLength(1)));
-        latest("v2", new Ticket(1, 2));
+        latest("v2", new VersionTicket(1, 8, 2, 0));
         Delivery failed = receiveOne(0);
-        latest("v1", new Ticket(1, 1));
+        latest("v1", new VersionTicket(1, 8, 1, 0));
         nack(0, failed);
         assertEquals(List.of("v2"), drained());
     }

@@ -11,49 +11,43 @@ import org.jspecify.annotations.NullMarked;
  * all that the queue's senders had got before it asked.
  *
  * @param epoch the epoch of the owner's claim
+ * @param series a random number of that owner. A cluster that takes over a store, or is restored from a backup, can
+ *     reach the same epoch again, and counts anew
  * @param number grows with each ticket of that owner
  * @param step 0 in a ticket of the owner. A sender raises it to put a call behind an earlier one of its own
  */
 @NullMarked
-public record Ticket(long epoch, long number, long step) {
+public record VersionTicket(long epoch, long series, long number, long step) {
     /** The ticket of an enqueue that has drawn none. All others are higher. */
-    public static final Ticket NONE = new Ticket(0, 0);
+    public static final VersionTicket NONE = new VersionTicket(0, 0, 0, 0);
 
     /**
      * Checks the parts.
      *
      * @param epoch 0 or more
+     * @param series any number
      * @param number 0 or more
      * @param step 0 or more
-     * @throws IllegalArgumentException if a part is negative
+     * @throws IllegalArgumentException if the epoch, the number or the step is negative
      */
-    public Ticket {
+    public VersionTicket {
         if (epoch < 0 || number < 0 || step < 0) {
-            throw new IllegalArgumentException(
-                    "a ticket has the parts " + epoch + ", " + number + " and " + step + ", allowed are 0 or more");
+            throw new IllegalArgumentException("a ticket has the epoch " + epoch + ", the number " + number
+                    + " and the step " + step + ", allowed are 0 or more");
         }
     }
 
     /**
-     * Creates a ticket of the owner.
-     *
-     * @param epoch 0 or more
-     * @param number 0 or more
-     */
-    public Ticket(long epoch, long number) {
-        this(epoch, number, 0);
-    }
-
-    /**
-     * Compares two tickets by their epochs, then by their numbers, and then by their steps.
+     * Compares two tickets by their epochs, then by their numbers, and then by their steps. Of two series in one epoch
+     * neither is higher, so the version that arrives later stays.
      *
      * @param other a ticket of the same queue
      * @return whether this ticket is the higher one
      */
-    public boolean isAbove(Ticket other) {
+    public boolean isAbove(VersionTicket other) {
         if (epoch != other.epoch) {
             return epoch > other.epoch;
         }
-        return number != other.number ? number > other.number : step > other.step;
+        return series == other.series && (number != other.number ? number > other.number : step > other.step);
     }
 }
