@@ -103,17 +103,21 @@ final class LatestSend {
 
     /** Draws a ticket, and sends the message as a version. The stage ends with any answer of its last step. */
     CompletableFuture<Answer> asVersion(TicketOrder order) {
-        CompletableFuture<Answer> draw = ask(new QueueRequest.DrawTicket());
+        CompletableFuture<VersionTicket> own = new CompletableFuture<>();
         // A call that has ended sends nothing, so later calls needn't wait for its ticket.
-        CompletableFuture<VersionTicket> own = CompletableFuture.anyOf(draw, call.end())
-                .handle((first, failure) ->
-                        first instanceof QueueReply.Drawn drawn ? drawn.ticket() : VersionTicket.NONE);
+        var unused = call.end().whenComplete((id, failure) -> own.complete(VersionTicket.NONE));
+        // Done before the draw, or an earlier call could get a higher ticket and leave the order unseen.
         CompletableFuture<VersionTicket> ordered =
                 order.next(queue, message.group().orElseThrow(), own);
-        return draw.thenCompose(answer -> answer instanceof QueueReply.Drawn
-                ? call.inTime(ordered, Operation::tooLate)
-                        .thenCompose(ticket -> enqueue(QueueOp.Enqueue.Kind.LATEST, ticket))
-                : CompletableFuture.completedFuture(answer));
+        return ask(new QueueRequest.DrawTicket()).thenCompose(answer -> {
+            if (!(answer instanceof QueueReply.Drawn drawn)) {
+                own.complete(VersionTicket.NONE);
+                return CompletableFuture.completedFuture(answer);
+            }
+            own.complete(drawn.ticket());
+            return call.inTime(ordered, Operation::tooLate)
+                    .thenCompose(ticket -> enqueue(QueueOp.Enqueue.Kind.LATEST, ticket));
+        });
     }
 
     private CompletableFuture<Answer> enqueue(QueueOp.Enqueue.Kind kind, VersionTicket ticket) {

@@ -190,6 +190,15 @@ final class InterceptedNode implements InvocationInterceptor {
         return new Rule(onAnswers, subject, (step, caller) -> caller.accept(UNKNOWN));
     }
 
+    /** Runs code when the node has got the next call, before the caller's thread goes on. */
+    void after(Class<?> subject, Runnable code) {
+        new Rule(onCalls, subject, (step, caller) -> {
+                    step.run();
+                    code.run();
+                })
+                .once();
+    }
+
     /** Runs code in the middle of making the next call, as another thread could. */
     void during(Class<?> subject, Runnable code) {
         new Rule(onCalls, subject, (step, caller) -> {

@@ -283,6 +283,18 @@ class QueueCallsTest {
         assertEquals(List.of("last"), delayed());
     }
 
+    @Test
+    void aLatestSendFollowsAnEarlierOneThatEndsWhileItsThreadStandsStill() {
+        Rule late = node.holdCalls(QueueRequest.DrawTicket.class).once();
+        CompletableFuture<String> first = queue.sendLatestAsync("k", "first", ofSeconds(5), CallOptions.DEFAULT);
+        node.after(QueueRequest.DrawTicket.class, () -> {
+            late.end();
+            first.join();
+        });
+        queue.sendLatest("k", "second", ofSeconds(5));
+        assertEquals(List.of("second"), delayed());
+    }
+
     private List<String> delayed() {
         return queue.peek(MessageState.DELAYED, "", 5).messages().stream()
                 .map(QueuedMessage::value)
