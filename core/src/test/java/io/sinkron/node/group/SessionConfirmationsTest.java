@@ -1,0 +1,74 @@
+package io.sinkron.node.group;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.NodeId;
+import io.sinkron.common.Command;
+import io.sinkron.common.Command.CommandBody;
+import io.sinkron.common.Command.CommandId;
+import io.sinkron.common.FeatureLevel;
+import io.sinkron.machine.cluster.ClusterCommand.AgeSessions;
+import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.machine.lock.LockMessage.KeepAlive;
+import io.sinkron.machine.lock.SessionKeeper;
+import io.sinkron.node.state.ReplicatedState;
+import io.sinkron.node.state.StateSink;
+import io.sinkron.spi.LogEntry;
+import io.sinkron.wire.CommandWire;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The keepalives that a new leader answers at once, and those that wait for the log. */
+class SessionConfirmationsTest {
+    private static final NodeId N1 = NodeId.of("n1");
+    private static final KeepAlive KEEPALIVE = new KeepAlive(1, "s");
+    private static final long NOW = 0;
+
+    private final ReplicatedState state = new ReplicatedState();
+    private final SessionConfirmations confirmations = new SessionConfirmations(1 << 20);
+
+    @BeforeEach
+    void openASession() {
+        state.raiseLevel(FeatureLevel.HIGHEST);
+        apply(1, new LockCommand.OpenSession("s", 5_000, "", N1));
+    }
+
+    private void apply(long term, CommandBody body) {
+        long index = state.appliedIndex() + 1;
+        Command command = new Command(new CommandId(N1, 1, index), index, body);
+        LogEntry entry = new LogEntry(index, term, 1, LogEntry.Kind.COMMAND, CommandWire.encode(command));
+        state.apply(entry, Optional.of(command), StateSink.NOBODY);
+        confirmations.observe(state, NOW);
+    }
+
+    private void lead(long term) {
+        confirmations.leaderStarted(term, state, new SessionKeeper(), NOW, NOW);
+        confirmations.hasAppliedAll(true);
+    }
+
+    @Test
+    void aSessionWithoutAMarkIsAnsweredAtOnce() {
+        lead(2);
+        assertFalse(confirmations.holds(N1, KEEPALIVE, NOW));
+    }
+
+    /** An earlier answer would promise time that the next leader doesn't give. */
+    @Test
+    void aMarkedSessionIsAnsweredOnlyWhenTheLogHasRemovedItsMark() {
+        apply(2, new AgeSessions(2, 0, 300));
+        lead(3);
+        assertTrue(confirmations.holds(N1, KEEPALIVE, NOW));
+
+        List<CommandBody> proposed = new ArrayList<>();
+        confirmations.addDue(proposed, state, 1, NOW);
+        assertEquals(List.of(), confirmations.takeConfirmed());
+
+        proposed.forEach(command -> apply(3, command));
+        assertEquals(List.of(new SessionConfirmations.Held(N1, KEEPALIVE)), confirmations.takeConfirmed());
+    }
+}
