@@ -217,9 +217,13 @@ final class RedisDialer {
                     });
         }
 
+        /**
+         * Lettuce may end its handshake on another thread. It then reports the connection while the activation still waits
+         * for the loop, and rejects commands until then. So the preparation queues behind it.
+         */
         private CompletableFuture<T> prepare(C connection) {
             return CompletableFuture.completedFuture(connection)
-                    .thenCompose(preparation)
+                    .thenComposeAsync(preparation, loop)
                     .whenComplete((ready, refusal) -> {
                         if (refusal != null) {
                             close(connection);
