@@ -83,6 +83,10 @@
     <slow.phase>none</slow.phase>
     <long.phase>none</long.phase>
     <spotless.check.skip>true</spotless.check.skip>
+    <!-- Error Prone doubles the compiler's time, so only later tiers name it here. javac takes no empty argument, so
+         these repeat one. -->
+    <linters.main>-XDcompilePolicy=simple</linters.main>
+    <linters.test>-XDcompilePolicy=simple</linters.test>
 
     <!-- Libraries -->
     <slf4j.version>2.0.20</slf4j.version>
@@ -366,7 +370,7 @@
               <arg>-Xdoclint/package:io.sinkron,io.sinkron.cache,io.sinkron.cluster,io.sinkron.lock,io.sinkron.queue,io.sinkron.spi,io.sinkron.redis,io.sinkron.simulation,io.sinkron.simulation.check,io.sinkron.transport.inmemory,io.sinkron.transport.netty,io.sinkron.micrometer,io.sinkron.spring</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
-              <arg>${error-prone.main}</arg>
+              <arg>${linters.main}</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path>
@@ -390,7 +394,7 @@
                   <arg>-Xlint:${javac.lint.test}</arg>
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>${error-prone.test}</arg>
+                  <arg>${linters.test}</arg>
                 </compilerArgs>
               </configuration>
             </execution>
@@ -764,13 +768,10 @@
       <properties>
         <spotbugs.skip>true</spotbugs.skip>
         <invoker.skip>true</invoker.skip>
-        <!-- javac takes no empty argument, so these repeat one. -->
-        <error-prone.main>-XDcompilePolicy=simple</error-prone.main>
-        <error-prone.test>-XDcompilePolicy=simple</error-prone.test>
       </properties>
     </profile>
 
-    <!-- The second tier, without the first: the tests with the tag "slow", and the foreign project. -->
+    <!-- The second tier, without the first: the linters, the tests with the tag "slow", and the foreign project. -->
     <profile>
       <id>slow</id>
       <properties>
@@ -781,6 +782,8 @@
         <test.forks>${test.forks.slow}</test.forks>
         <slow.phase>verify</slow.phase>
         <spotless.check.skip>false</spotless.check.skip>
+        <linters.main>${error-prone.main}</linters.main>
+        <linters.test>${error-prone.test}</linters.test>
       </properties>
     </profile>
 
@@ -810,6 +813,8 @@
         <slow.phase>verify</slow.phase>
         <long.phase>integration-test</long.phase>
         <spotless.check.skip>false</spotless.check.skip>
+        <linters.main>${error-prone.main}</linters.main>
+        <linters.test>${error-prone.test}</linters.test>
         <maven.build.timestamp.format>yyMMddHHmm'0000'</maven.build.timestamp.format>
         <sinkron.first.seed>${maven.build.timestamp}</sinkron.first.seed>
         <sinkron.effort>10</sinkron.effort>
