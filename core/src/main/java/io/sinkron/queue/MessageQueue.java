@@ -106,7 +106,8 @@ public interface MessageQueue<T> {
 
     /**
      * Asynchronous {@link #sendLatest}. An idempotency key is ignored: a repeated call replaces the first one's message.
-     * Of the calls that one node makes for a key, an earlier one doesn't replace a later one, even if they overlap.
+     * Where the cluster and its store have feature level 4, one node's calls for a key count in the order in which they
+     * were made, even if they overlap.
      *
      * @param key 1 to 128 bytes of UTF-8
      * @param value the value, not null
