@@ -39,8 +39,11 @@ final class AnnotationConfiguration {
     }
 
     @Bean
-    static BeanFactoryPostProcessor sinkronPropertyKeys(Environment environment) {
-        return beans -> List.of("caches", "queues").forEach(map -> PropertyKeys.refuseDots(map, environment));
+    static BeanFactoryPostProcessor sinkronPropertyChecks(Environment environment) {
+        return beans -> {
+            var unused = Namespace.of(environment);
+            List.of("caches", "queues").forEach(map -> PropertyKeys.refuseDots(map, environment));
+        };
     }
 
     @Bean

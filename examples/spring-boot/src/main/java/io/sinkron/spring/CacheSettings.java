@@ -41,12 +41,14 @@ final class CacheSettings {
     /** The feature level from which a cluster bounds caches. */
     private static final int BOUNDED_LEVEL = 3;
 
+    private final Namespace namespace;
     private final Map<String, CacheOptions> named;
     private final @Nullable CacheOptions defaults;
     private final Set<String> names = new TreeSet<>();
     private final List<Consumer<CacheConfig.Builder<String, Bytes>>> takenOver = new ArrayList<>();
 
     CacheSettings(SinkronProperties properties, Environment environment) {
+        this.namespace = Namespace.of(environment);
         this.named = PropertyKeys.asWritten("caches", properties.caches(), environment);
         this.defaults = properties.cacheDefaults();
         Binder binder = Binder.get(environment);
@@ -135,7 +137,7 @@ final class CacheSettings {
 
     CacheConfig<String, Bytes> config(String cache, int level) {
         CacheConfig.Builder<String, Bytes> config =
-                CacheConfig.builder(CacheSetup.storedName(cache), Codec.utf8(), STORED);
+                CacheConfig.builder(CacheSetup.storedName(namespace.qualify(cache)), Codec.utf8(), STORED);
         takenOver.forEach(option -> option.accept(config));
         if (defaults != null) {
             apply("cache-defaults.", defaults, config);

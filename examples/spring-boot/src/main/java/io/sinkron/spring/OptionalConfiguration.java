@@ -18,6 +18,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClas
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /** The beans for libraries that the application may lack. Each class is loaded only beside its library. */
@@ -89,9 +90,9 @@ final class OptionalConfiguration {
     static class ShedLock {
         @Bean
         @ConditionalOnMissingBean(LockProvider.class)
-        SinkronLockProvider sinkronLockProvider(Sinkron node, UsedServices used) {
+        SinkronLockProvider sinkronLockProvider(Sinkron node, UsedServices used, Environment environment) {
             used.add(ServiceKind.LOCKS);
-            return new SinkronLockProvider(node);
+            return new SinkronLockProvider(node, Namespace.of(environment).name());
         }
     }
 

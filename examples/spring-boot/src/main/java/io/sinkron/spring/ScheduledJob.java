@@ -41,7 +41,8 @@ record ScheduledJob(String name, List<LongUnaryOperator> schedules, Optional<Job
                     source.method().getReturnType() == void.class,
                     "a call that is skipped has no result; do the work in the method, and return void");
             String named = source.text(source.annotation().value());
-            String name = named.isEmpty() ? source.name() : named;
+            String name =
+                    Namespace.of(source.resolver().environment()).qualify(named.isEmpty() ? source.name() : named);
             return new ScheduledJob(
                     name,
                     schedules.stream()

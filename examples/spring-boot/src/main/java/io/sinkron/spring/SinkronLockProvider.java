@@ -26,20 +26,34 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class SinkronLockProvider implements ExtensibleLockProvider {
     private final LockService locks;
+    private final Namespace namespace;
 
     /**
-     * Creates a provider.
+     * Creates a provider without a namespace.
      *
      * @param node has the locks, under ShedLock's names
      */
     public SinkronLockProvider(Sinkron node) {
+        this(node, "");
+    }
+
+    /**
+     * Creates a provider whose locks are apart from those of other services. The starter's bean has the namespace in
+     * {@code sinkron.namespace}.
+     *
+     * @param node has the locks, under the namespace, a colon and ShedLock's names
+     * @param namespace at most 64 of the characters {@code A-Z a-z 0-9 . _ -}; empty for none
+     * @throws IllegalArgumentException if the namespace has another form
+     */
+    public SinkronLockProvider(Sinkron node, String namespace) {
         this.locks = node.locks();
+        this.namespace = new Namespace(namespace);
     }
 
     @Override
     public Optional<SimpleLock> lock(LockConfiguration wanted) {
         // ShedLock's locks belong to no thread, and aren't re-entrant.
-        LockRequest request = LockRequest.exclusive(wanted.getName())
+        LockRequest request = LockRequest.exclusive(namespace.qualify(wanted.getName()))
                 .owner("shedlock-" + UUID.randomUUID())
                 .holdAtLeast(wanted.getLockAtLeastFor());
         return locks.tryLock(request).map(handle -> new Hold(wanted, handle, Duration.ZERO));

@@ -28,6 +28,7 @@ import org.springframework.util.unit.DataSize;
  * @param readiness The services that readiness follows. By default those that the application uses.
  * @param node This node's name, the same over restarts. Required for a member.
  * @param cluster The cluster's name, the same on all nodes.
+ * @param namespace Separates this service's caches, @RunOnce jobs and ShedLock locks from those of other services. Empty by default.
  * @param members The founders of the cluster as name=host:port, the same on all nodes.
  * @param join Whether this node waits until a member adds it, instead of founding a cluster.
  * @param clientIfNotMember Whether a node whose name is not among the members is a client.
@@ -67,6 +68,7 @@ record SinkronProperties(
         @Nullable Set<ServiceKind> readiness,
         @Nullable String node,
         @Nullable String cluster,
+        @Nullable String namespace,
         @DefaultValue List<String> members,
         boolean join,
         boolean clientIfNotMember,
