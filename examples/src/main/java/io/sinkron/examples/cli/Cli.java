@@ -108,6 +108,7 @@ public final class Cli {
                 .addSubcommand(new QueueAdminCommands.Peek(streams))
                 .addSubcommand(new QueueAdminCommands.Redrive(streams))
                 .addSubcommand(new QueueAdminCommands.Purge(streams))
+                .addSubcommand(new QueueAdminCommands.Drop(streams))
                 .addSubcommand(new QueueAdminCommands.Pause(streams))
                 .addSubcommand(new QueueAdminCommands.Resume(streams))
                 .addSubcommand(new ConfigureQueueCommand(streams))

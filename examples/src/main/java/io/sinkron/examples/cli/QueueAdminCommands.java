@@ -248,6 +248,26 @@ final class QueueAdminCommands {
         }
     }
 
+    /** {@code queue drop NAME}. The result describes the queue just before its removal. */
+    @Command(name = "drop", description = "Removes a queue for good, with its messages and settings.")
+    static final class Drop extends OfQueue {
+        Drop(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            JsonNode queue = api.call("GET", path(""), null);
+            api.callOnce("DELETE", path(""), null);
+            return queue;
+        }
+
+        @Override
+        void print(JsonNode result, PrintStream out) {
+            out.println("Dropped " + quoted(name) + ", with its messages and settings.");
+        }
+    }
+
     /** {@code queue pause NAME}. */
     @Command(name = "pause", description = "Stops a queue's deliveries. It still takes messages.")
     static final class Pause extends OfQueue {

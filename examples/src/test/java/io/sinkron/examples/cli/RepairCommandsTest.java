@@ -168,6 +168,19 @@ class RepairCommandsTest {
     }
 
     @Test
+    void dropRemovesAQueueAndItsSettings() throws Exception {
+        MessageQueue<String> queue = node.queue("old/exports", Codec.utf8());
+        queue.configure(QueueSettings.defaults().maxLength(5));
+        queue.send("left over");
+        assertPrints("queue drop old/exports", "Dropped 'old/exports', with its messages and settings.");
+        assertTrue(run(1, "queue drop old/exports").contains("no-such-queue"));
+
+        queue.send("new");
+        assertEquals(QueueSettings.defaults(), queue.stats().settings());
+        assertEquals(1, json("queue drop old/exports").path("ready").asInt());
+    }
+
+    @Test
     void peekReadsAsManyPagesAsItNeeds() throws Exception {
         MessageQueue<String> queue = node.queue("various", Codec.utf8());
         queue.sendAll(Collections.nCopies(1_000, Message.of("m")));
