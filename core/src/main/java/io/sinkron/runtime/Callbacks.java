@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * submits to all others.
  */
 public final class Callbacks implements Executor {
-    /** The most spare threads of a node. If all of them are blocked, further tasks wait for one to become free. */
+    /** The most spare threads of a node, and of each {@link #share}. If all of them are blocked, further tasks wait for one to become free. */
     static final int MAX_SPARE_THREADS = 64;
 
     /** The most tasks that wait for an executor that blocks its callers; further tasks go to spare threads at once. */
@@ -40,6 +40,8 @@ public final class Callbacks implements Executor {
     /** Spare threads for {@link #runAtOnce} alone: blocked continuations may occupy all the others. */
     private final Executor urgent;
 
+    private final SharedThreads shared;
+    private final Runnable atBound;
     private final Executor handover;
     private final ConcurrentLinkedQueue<Piece> handed = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean isChecking = new AtomicBoolean();
@@ -51,24 +53,67 @@ public final class Callbacks implements Executor {
      * @param executor the application's executor
      */
     public Callbacks(Platform platform, String name, Executor executor) {
+        this(platform, name, executor, new SharedThreads(platform, name + "-cache-callback"));
+    }
+
+    private Callbacks(Platform platform, String name, Executor executor, SharedThreads shared) {
         this.platform = platform;
         this.name = name;
         this.executor = executor;
+        this.shared = shared;
         this.spare = platform.pool(name + "-spare", MAX_SPARE_THREADS, Integer.MAX_VALUE);
         this.urgent = platform.pool(name + "-urgent", MAX_SPARE_THREADS, Integer.MAX_VALUE);
         this.handover = mayBlock(executor) ? platform.pool(name + "-handover", 1, MAX_HANDOVERS) : null;
         this.warnedNanos = new AtomicLong(platform.nanos() - WARN_NANOS);
+        this.atBound = () -> {};
+    }
+
+    private Callbacks(Callbacks whole, String part, boolean usesExecutor, Runnable atBound) {
+        this.platform = whole.platform;
+        this.name = whole.name + " (" + part + ")";
+        this.shared = whole.shared;
+        this.executor = usesExecutor ? whole.executor : shared.ordinary(part);
+        this.spare = shared.fixed("spare for " + part, MAX_SPARE_THREADS);
+        this.urgent = whole.urgent;
+        this.handover = usesExecutor ? whole.handover : null;
+        this.warnedNanos = whole.warnedNanos;
+        this.atBound = atBound;
     }
 
     /**
-     * Returns callbacks for code that may block for long, so that it holds up none of these. They have their own spare
-     * threads, and their own pool unless the executor is the application's.
+     * Returns callbacks whose tasks are handed to the executor, and warned of, apart from these.
      *
      * @param part the part of their threads' names that tells them from these
      */
     public Callbacks apart(String part) {
-        String its = name + "-" + part;
-        return new Callbacks(platform, its, executor instanceof Platform.Pool ? platform.callbackPool(its) : executor);
+        return apart(part, executor);
+    }
+
+    /** As {@link #apart(String)}, with another executor. */
+    public Callbacks apart(String part, Executor other) {
+        return new Callbacks(platform, name + "-" + part, other, shared);
+    }
+
+    /**
+     * Returns callbacks for code that may block for long, so that it holds up no other code. Their spare threads are a
+     * {@link Share} of the node's shared threads.
+     *
+     * @param part names the code, in the whole node
+     * @param usesExecutor whether the executor runs the code; otherwise a further share does
+     * @param atBound a step of the library, which runs whenever a task must wait for a spare thread
+     */
+    public Callbacks share(String part, boolean usesExecutor, Runnable atBound) {
+        return new Callbacks(this, part, usesExecutor, atBound);
+    }
+
+    /** Whether the executor is the application's, and not a pool of the node. */
+    public boolean hasExecutorOfApplication() {
+        return !(executor instanceof Platform.Pool);
+    }
+
+    /** Whether these are the callbacks of a {@link #share}, and tasks wait because all its spare threads are taken. */
+    public boolean isAtBound() {
+        return spare instanceof Share share && share.isExhausted();
     }
 
     /** Returns the clock and the threads of the library. */
@@ -110,6 +155,11 @@ public final class Callbacks implements Executor {
         run(new Piece(code, platform.nanos(), urgent));
     }
 
+    /** Runs a task on a thread that does nothing else, so it waits behind nothing. The caller bounds such tasks. */
+    public void runAlone(Runnable code) {
+        shared.fixed("alone", Integer.MAX_VALUE).execute(() -> perform(code));
+    }
+
     private void run(Piece piece) {
         if (handover == null) {
             hand(piece);
@@ -148,6 +198,9 @@ public final class Callbacks implements Executor {
         if (code != null) {
             warn(why);
             piece.substitute.execute(() -> perform(code));
+            if (isAtBound()) {
+                atBound.run();
+            }
         }
     }
 
@@ -155,7 +208,7 @@ public final class Callbacks implements Executor {
     private void perform(Runnable code) {
         try {
             platform.runForApplication(code);
-        } catch (RuntimeException | Error failed) {
+        } catch (Throwable failed) {
             LOG.warn("{}: code of the application failed", name, failed);
         }
     }
@@ -172,6 +225,9 @@ public final class Callbacks implements Executor {
 
     /** Repeated as long as there are tasks that haven't begun. */
     private void check() {
+        if (executor instanceof Share share) {
+            share.admit();
+        }
         long soon = platform.nanos() + CHECK_NANOS;
         handed.removeIf(piece -> {
             if (piece.beginBy - soon <= 0) {

@@ -10,6 +10,7 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -68,11 +69,11 @@ final class NodeThreads {
     Pool pool(String name, int most, int waiting) {
         AtomicInteger number = new AtomicInteger();
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                most,
+                waiting == 0 ? 0 : most,
                 most,
                 IDLE_MILLIS,
                 TimeUnit.MILLISECONDS,
-                new LinkedBlockingQueue<>(waiting),
+                waiting == 0 ? new SynchronousQueue<>() : new LinkedBlockingQueue<>(waiting),
                 task -> thread(name + "-" + number.incrementAndGet(), task));
         endWhenIdle(pool);
         return pool::execute;
@@ -85,9 +86,8 @@ final class NodeThreads {
     }
 
     /** See {@link SystemPlatform#callbackPool}. */
-    synchronized Pool callbackPool(String name) {
+    synchronized Pool callbackPool(String name, int parallelism) {
         AtomicInteger number = new AtomicInteger();
-        int parallelism = Math.max(8, 2 * Runtime.getRuntime().availableProcessors());
         ForkJoinPool pool = new ForkJoinPool(
                 parallelism,
                 owner -> adopt(
@@ -96,7 +96,7 @@ final class NodeThreads {
                 null,
                 true,
                 0,
-                4 * parallelism,
+                Platform.STRETCH * parallelism,
                 1,
                 saturated -> true,
                 IDLE_MILLIS,

@@ -16,6 +16,9 @@ public abstract class Platform {
     /** The time limit of a wait without one. */
     public static final long FOREVER = Long.MAX_VALUE;
 
+    /** The factor by which a {@link #callbackPool} may grow while its threads wait for futures. */
+    static final int STRETCH = 4;
+
     /** An executor whose {@code execute} never blocks its caller and never runs the task in it. */
     @FunctionalInterface
     public interface Pool extends Executor {}
@@ -47,13 +50,24 @@ public abstract class Platform {
      *
      * @param name the prefix of the threads' names
      * @param most the most threads
-     * @param waiting the most tasks that wait for a thread; more are rejected
+     * @param waiting the most tasks that wait for a thread; more are rejected. With 0, a thread is started only if none
+     *     is idle
      */
     public abstract Pool pool(String name, int most, int waiting);
 
     /** Creates a bounded pool for the application's code, which may block there. */
     public Pool callbackPool(String name) {
-        return pool(name + "-callback", 8, Integer.MAX_VALUE);
+        return pool(name + "-callback", callbackThreads(), Integer.MAX_VALUE);
+    }
+
+    /** Returns how many tasks a {@link #callbackPool} runs at once. */
+    int callbackThreads() {
+        return 8;
+    }
+
+    /** Whether a thread waits for a future at this moment, as far as the platform can tell. */
+    boolean waitsForFuture(Thread thread) {
+        return false;
     }
 
     /**

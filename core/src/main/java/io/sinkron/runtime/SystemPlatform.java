@@ -63,7 +63,18 @@ public final class SystemPlatform extends Platform {
      */
     @Override
     public Pool callbackPool(String name) {
-        return threads.callbackPool(name + "-callback");
+        return threads.callbackPool(name + "-callback", callbackThreads());
+    }
+
+    @Override
+    int callbackThreads() {
+        return Math.max(super.callbackThreads(), 2 * Runtime.getRuntime().availableProcessors());
+    }
+
+    /** Both {@link #await} and the waits of a {@link CompletableFuture} park with such a blocker. */
+    @Override
+    boolean waitsForFuture(Thread thread) {
+        return LockSupport.getBlocker(thread) instanceof ForkJoinPool.ManagedBlocker;
     }
 
     @Override

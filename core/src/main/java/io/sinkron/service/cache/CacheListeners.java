@@ -25,7 +25,7 @@ final class CacheListeners<K> implements ChangeFeed.Sink {
     }
 
     Subscription add(CacheListener<K> listener) {
-        ListenerQueue<K> queue = new ListenerQueue<>(listener, parts.callbacks());
+        ListenerQueue<K> queue = new ListenerQueue<>(listener, parts.threads().listeners);
         synchronized (this) {
             listeners.add(queue);
             feed.listen(parts.config().name(), this);

@@ -13,15 +13,11 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The parts that all operations of one cache use.
- *
- * @param callbacks runs loader, writer, listeners and the functions of computed updates
- */
+/** The parts that all operations of one cache use. */
 record CacheParts<K, V>(
         CacheConfig<K, V> config,
         LineCalls lines,
-        Callbacks callbacks,
+        CacheThreads threads,
         EntryLines generation,
         EntryFormat<K, V> format,
         UseCounters counters) {
@@ -31,6 +27,11 @@ record CacheParts<K, V>(
     private static final ThreadLocal<Entry> COMPUTED = new ThreadLocal<>();
 
     private record Entry(String cache, Bytes key) {}
+
+    /** Runs the loader. */
+    Callbacks callbacks() {
+        return threads.loads;
+    }
 
     /** The cluster's time, as near as this node knows; only once something was answered, for before that it knows nothing. */
     long clusterMillis() {

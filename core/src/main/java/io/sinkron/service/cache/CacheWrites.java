@@ -217,7 +217,8 @@ final class CacheWrites<K, V> {
             }
             return replacing(parts.format().encoded(key, next), how.isLoaded(), ttlMillis, clusterMillis);
         };
-        Change asking = new Change.Compute((present, clusterMillis, end) -> parts.callbacks()
+        Change asking = new Change.Compute((present, clusterMillis, end) -> parts.threads()
+                .functions
                 .run(
                         () -> {
                             // The call has ended, so its result is not needed.

@@ -20,6 +20,7 @@ import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.node.Call;
 import io.sinkron.runtime.Callbacks;
 import io.sinkron.runtime.Platform;
+import io.sinkron.runtime.Port;
 import io.sinkron.service.Calls;
 import io.sinkron.service.Operation;
 import io.sinkron.service.Refusals;
@@ -38,7 +39,6 @@ public final class LineCalls {
 
     private final Calls calls;
 
-    /** Loaders, writers, listeners and functions may block, so they get no thread that a continuation needs. */
     private final Callbacks callbacks;
 
     private final LineTable table;
@@ -105,7 +105,7 @@ public final class LineCalls {
                 answer -> Refusals.expect(answer, CacheRegion.Changed.class));
     }
 
-    /** Runs the application's code, unless a cache has an executor of its own. */
+    /** The callbacks from which each cache takes its {@link CacheThreads}. */
     Callbacks callbacks() {
         return callbacks;
     }
@@ -174,6 +174,11 @@ public final class LineCalls {
     /** Completes when the node has stopped. */
     CompletableFuture<Void> whenStopped() {
         return calls.port().whenStopped();
+    }
+
+    /** Takes the findings of the caches. */
+    Port port() {
+        return calls.port();
     }
 
     LineTable table() {

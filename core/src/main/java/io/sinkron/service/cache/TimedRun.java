@@ -110,7 +110,7 @@ final class TimedRun<T> implements Runnable {
         // First: code that ends because of the interrupt would else give its result.
         end.completeExceptionally(new Late(longest));
         if (isRunning) {
-            callbacks.run(this::interrupt, callbacks.platform().nanos());
+            callbacks.runAlone(this::interrupt);
         }
     }
 

@@ -26,7 +26,6 @@ import io.sinkron.machine.cache.CacheOptions;
 import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.cache.CacheRequest.CacheRegion;
 import io.sinkron.machine.cache.CacheStats;
-import io.sinkron.runtime.Callbacks;
 import io.sinkron.runtime.Failures;
 import io.sinkron.service.Blocking;
 import io.sinkron.service.Calls;
@@ -79,9 +78,7 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
         this.parts = new CacheParts<>(
                 config,
                 lines,
-                config.executor()
-                        .map(executor -> new Callbacks(lines.platform(), "sinkron-cache-" + config.name(), executor))
-                        .orElse(lines.callbacks()),
+                new CacheThreads(config, lines),
                 config.name().isEmpty() ? new UnnamedLines(lines) : new CacheGeneration(config, lines, collector),
                 new EntryFormat<>(
                         config, lines.maxValueBytes(), () -> lines.status().level()),

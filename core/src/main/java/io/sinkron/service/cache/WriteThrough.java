@@ -193,7 +193,7 @@ final class WriteThrough<K, V> {
 
     private CompletableFuture<Boolean> call(Operation<?> caller, StoreCall code) {
         return TimedRun.on(
-                        parts.callbacks(),
+                        parts.threads().writers,
                         () -> {
                             code.run();
                             return true;
