@@ -79,6 +79,11 @@ class ReleasedStarterTest {
                 assertEquals("hello anna", catalog.greeting("anna").get());
                 assertEquals("hello anna", catalog.greeting("anna").get());
                 assertEquals(List.of("product apple", "greeting"), catalog.loads(), archive::toString);
+                if (archive.getParent().getFileName().toString().compareTo("0.4.0") >= 0) {
+                    assertEquals(1, catalog.tenant(new StoredEntries.Account("anna", 1)));
+                    assertEquals(2, catalog.tenant(new StoredEntries.Account("anna", 2)));
+                    assertEquals(List.of("product apple", "greeting", "tenant 2"), catalog.loads(), archive::toString);
+                }
             }
         }
     }

@@ -35,6 +35,14 @@ final class StoredEntries {
 
     record Shelf(String row, int place) {}
 
+    /** Its text hides a field, so its entries store a digest of the key. */
+    record Account(String name, int tenant) {
+        @Override
+        public String toString() {
+            return name;
+        }
+    }
+
     @EnableCaching
     static class Catalog {
         private final List<String> loads = new CopyOnWriteArrayList<>();
@@ -87,6 +95,11 @@ final class StoredEntries {
             return loaded("greeting", () -> "hello " + name);
         }
 
+        @Cacheable("digests")
+        public int tenant(Account account) {
+            return loaded("tenant " + account.tenant(), account.tenant());
+        }
+
         @Cacheable("keys")
         public String name(Object key) {
             return loaded("name " + key, key.getClass().isRecord() ? "shelf" : "grüße");
@@ -135,6 +148,7 @@ final class StoredEntries {
             readAll(app.getBean(Catalog.class));
             assertEquals(
                     "hello anna", app.getBean(Catalog.class).greeting("anna").get());
+            assertEquals(1, app.getBean(Catalog.class).tenant(new Account("anna", 1)));
         }
         Archives.pack(directory, Path.of(arguments[0], ARCHIVE));
     }

@@ -77,6 +77,9 @@ final class Contents {
         if (node.cluster().status().level() >= FeatureLevel.V3) {
             writeThirdLevel();
         }
+        if (node.cluster().status().level() >= FeatureLevel.V4) {
+            writeFourthLevel();
+        }
     }
 
     /** Finds everything, and uses it up. */
@@ -89,6 +92,9 @@ final class Contents {
         }
         if (fact("finished tick") != null) {
             checkThirdLevel();
+        }
+        if (fact("ready version") != null) {
+            checkFourthLevel();
         }
     }
 
@@ -311,6 +317,46 @@ final class Contents {
         assertEquals("kept", kept().get("loaded", key -> "loaded again"));
         get(stock().mergeAsync("counted", 1L, Long::sum, PutOptions.DEFAULT, OPTIONS.idempotent("once")));
         assertEquals(Optional.of(1L), stock().get("counted"));
+    }
+
+    private void writeFourthLevel() throws Exception {
+        acquire("first", LockRequest.shared(prefix + "upgraded"), OPTIONS);
+        note("upgraded", acquire("first", LockRequest.exclusive(prefix + "upgraded"), OPTIONS));
+
+        queue("versions").sendLatest("doc", "first version", Duration.ZERO);
+        queue("versions").sendLatest("doc", "second version", Duration.ZERO);
+        note("ready version", "second version");
+
+        queue("groups").send(Message.of("plain").group("g"));
+        queue("groups").send(Message.of("urgent").group("g").priority(9));
+
+        queue("narrow").configure(SETTINGS.maxLength(1).deadLetterQueue(prefix + "unused"));
+        List.of("moved", "waits", "waits too").forEach(queue("failed")::send);
+        assertEquals(3, node.queues().redrive(prefix + "failed", prefix + "narrow", 0));
+        await(() -> queue("failed").stats().leaving() == 2);
+    }
+
+    private void checkFourthLevel() throws Exception {
+        ClientSessions sessions = node.locks().clientSessions();
+        assertEquals(LockMode.EXCLUSIVE, status("upgraded").holders().get(0).mode());
+        get(sessions.downgradeAsync(prefix + "first", "owner", prefix + "upgraded", number("upgraded"), OPTIONS));
+        assertEquals(LockMode.SHARED, status("upgraded").holders().get(0).mode());
+
+        assertEquals(
+                List.of(fact("ready version")),
+                queue("versions").peek(MessageState.READY, "", 10).messages().stream()
+                        .map(QueuedMessage::value)
+                        .toList());
+        queue("versions").sendLatest("doc", "third version", Duration.ZERO);
+        take(queue("versions"), "third version");
+        assertEquals(0, queue("versions").stats().ready());
+
+        take(queue("groups"), "plain");
+        take(queue("groups"), "urgent");
+
+        assertTrue(node.queues().queues("", 100).queues().stream()
+                .anyMatch(queue -> queue.queue().equals(prefix + "unused")));
+        List.of("moved", "waits", "waits too").forEach(body -> take(queue("narrow"), body));
     }
 
     private CoherentCache<String, String> bounded() {
