@@ -110,6 +110,7 @@
     <archunit.version>1.4.2</archunit.version>
     <embedded-redis.version>1.4.4</embedded-redis.version>
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
+    <pitest.version>1.30.2</pitest.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jmh.version>1.37</jmh.version>
     <caffeine.version>3.3.1</caffeine.version>

@@ -16,7 +16,6 @@
 
   <properties>
     <test.compiler.level.slow>4</test.compiler.level.slow>
-    <pitest.version>1.30.2</pitest.version>
   </properties>
 
   <dependencies>

@@ -72,6 +72,39 @@
           </archive>
         </configuration>
       </plugin>
+      <!-- The MutationTest of transport-inmemory, on this module's classes and tests. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>mutants</id>
+            <phase>${long.phase}</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <testClassesDirectory>${maven.multiModuleProjectDirectory}/transport-inmemory/target/test-classes</testClassesDirectory>
+              <includes combine.self="override">
+                <include>**/MutationTest.java</include>
+              </includes>
+              <additionalClasspathElements>
+                <additionalClasspathElement>${project.build.testOutputDirectory}</additionalClasspathElement>
+              </additionalClasspathElements>
+              <additionalClasspathDependencies>
+                <additionalClasspathDependency>
+                  <groupId>org.pitest</groupId>
+                  <artifactId>pitest-entry</artifactId>
+                  <version>${pitest.version}</version>
+                </additionalClasspathDependency>
+              </additionalClasspathDependencies>
+              <systemPropertyVariables>
+                <sinkron.mutants.module>examples/bucket4j</sinkron.mutants.module>
+              </systemPropertyVariables>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>

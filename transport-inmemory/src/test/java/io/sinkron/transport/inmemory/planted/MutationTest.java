@@ -22,7 +22,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.platform.engine.discovery.ClassNameFilter;
@@ -41,9 +43,18 @@ import org.pitest.mutationtest.engine.MutationDetails;
 @Tag("long")
 class MutationTest {
     private static final List<String> MUTATED = List.of(
-            "io.sinkron.service.*", "io.sinkron.runtime.*", "io.sinkron.node.client.*", "io.sinkron.node.relay.*");
+            "io.sinkron.service.*",
+            "io.sinkron.runtime.*",
+            "io.sinkron.node.client.*",
+            "io.sinkron.node.relay.*",
+            "io.sinkron.node.health.*",
+            "io.sinkron.node.group.*",
+            "io.sinkron.bucket4j.*");
 
-    /** The tests of core and of this module, without those that run none of that code, and the simulations of many seeds. */
+    /** The module whose classes are mutated. The Bucket4j adapter depends on this module, so its own build names it. */
+    private static final String MODULE = System.getProperty("sinkron.mutants.module", "core");
+
+    /** The tests, without those that run none of that code, and the simulations of many seeds. */
     private static final String TESTS =
             "io\\.sinkron\\.(?!machine|wal|wire|spi|Architecture|.*\\.(planted|check|inmemory\\.Log|"
                     + "SimulationTest|Transfers|Determinism|CacheMix|StalledNodes|LeaseReads|RollingRestart|Applications)).*(Test|Properties)";
@@ -80,7 +91,7 @@ class MutationTest {
 
     @Test
     void theTestsKillMostMutants() throws Exception {
-        Mutants mutants = new Mutants(HuntProcess.project().resolve("core/target/classes"), MUTATED);
+        Mutants mutants = new Mutants(HuntProcess.project().resolve(MODULE + "/target/classes"), MUTATED);
         List<MutationDetails> sample = mutants.sample(ONLY, SAMPLE, Effort.firstSeed());
         Path probes = Files.createTempDirectory(Files.createDirectories(directory), "probes");
         mutants.writeProbes(sample, probes);
@@ -138,14 +149,15 @@ class MutationTest {
     }
 
     private static TestPlan discover() throws IOException {
-        Path ofCore = HuntProcess.project().resolve("core/target/test-classes");
-        Path ofThisModule = HuntProcess.project().resolve("transport-inmemory/target/test-classes");
+        Set<Path> roots = (MODULE.equals("core") ? Stream.of(MODULE, "transport-inmemory") : Stream.of(MODULE))
+                .map(module -> HuntProcess.project().resolve(module + "/target/test-classes"))
+                .collect(Collectors.toSet());
         ClassLoader before = Thread.currentThread().getContextClassLoader();
         try (BugLoader loader = new BugLoader(HuntProcess.places(""))) {
             Thread.currentThread().setContextClassLoader(loader);
             return LauncherFactory.create()
                     .discover(LauncherDiscoveryRequestBuilder.request()
-                            .selectors(DiscoverySelectors.selectClasspathRoots(Set.of(ofCore, ofThisModule)))
+                            .selectors(DiscoverySelectors.selectClasspathRoots(roots))
                             .filters(
                                     ClassNameFilter.includeClassNamePatterns(
                                             System.getProperty("sinkron.mutants.tests", TESTS)),
