@@ -21,8 +21,11 @@ public final class FeatureLevel {
     /** The formats and rules of release 0.4.0. */
     public static final int V4 = 4;
 
+    /** The formats and rules of release 0.5.0. */
+    public static final int V5 = 5;
+
     /** The highest level that this release knows. */
-    public static final int HIGHEST = V4;
+    public static final int HIGHEST = V5;
 
     private FeatureLevel() {}
 

@@ -183,8 +183,8 @@ final class MemberScenarios extends ContractScenarios {
     }
 
     void aNewClusterHasTheHighestLevelAndAnUpgradeChangesNothing() {
-        assertEquals(4, any().call("GET", "/cluster").is(200).integer("feature_level"));
-        assertEquals(4, any().call("POST", "/cluster/upgrade").is(200).integer("feature_level"));
+        assertEquals(5, any().call("GET", "/cluster").is(200).integer("feature_level"));
+        assertEquals(5, any().call("POST", "/cluster/upgrade").is(200).integer("feature_level"));
     }
 
     void aBackupIsSent() {
