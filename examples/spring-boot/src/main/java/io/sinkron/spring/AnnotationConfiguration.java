@@ -39,7 +39,7 @@ final class AnnotationConfiguration {
     }
 
     @Bean
-    static BeanFactoryPostProcessor sinkronPropertyChecks(Environment environment) {
+    static BeanFactoryPostProcessor sinkronPropertyKeys(Environment environment) {
         return beans -> {
             var unused = Namespace.of(environment);
             List.of("caches", "queues").forEach(map -> PropertyKeys.refuseDots(map, environment));
