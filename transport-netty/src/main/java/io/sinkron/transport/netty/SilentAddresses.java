@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
-/** The addresses at which a client's last handshake hung. A name keeps those of dead machines for a while. Thread-safe. */
+/** The addresses at which a client's last handshake hung. DNS may still return the addresses of dead machines. Thread-safe. */
 @NullMarked
 final class SilentAddresses {
     private static final int MAX = 256;
