@@ -132,7 +132,8 @@ final class CacheSettings {
                 this.<Class<?>>option(cache, CacheOptions::type),
                 option(cache, CacheOptions::values) == SinkronProperties.Values.LOCAL,
                 !Boolean.FALSE.equals(option(cache, CacheOptions::transactionAware)),
-                option(cache, CacheOptions::loadTimeout));
+                option(cache, CacheOptions::loadTimeout),
+                Objects.requireNonNullElse(option(cache, CacheOptions::version), ""));
     }
 
     CacheConfig<String, Bytes> config(String cache, int level) {

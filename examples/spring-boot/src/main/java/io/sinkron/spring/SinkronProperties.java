@@ -196,6 +196,7 @@ record SinkronProperties(
      * @param loadTimeout The time after which a method with sync = true is interrupted. By default it never is.
      * @param timeout The longest call of the cluster.
      * @param transactionAware Whether a transaction's writes wait for its commit. True by default.
+     * @param version Any text. Annotated methods ignore the results that were stored with another one. Unset by default.
      */
     record CacheOptions(
             @Nullable Class<?> type,
@@ -210,5 +211,6 @@ record SinkronProperties(
             @Nullable PartitionPolicy partitionPolicy,
             @Nullable Duration loadTimeout,
             @Nullable Duration timeout,
-            @Nullable Boolean transactionAware) {}
+            @Nullable Boolean transactionAware,
+            @Nullable String version) {}
 }

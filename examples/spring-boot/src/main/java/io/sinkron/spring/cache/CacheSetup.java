@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param areValuesLocal whether all values stay in their process
  * @param isTransactionAware whether a transaction's writes wait for its commit
  * @param loadTimeout the longest load of {@code sync = true}, if the application has set one
+ * @param version the version of the methods' results; empty for none
  */
 @NullMarked
 public record CacheSetup(
@@ -22,7 +23,8 @@ public record CacheSetup(
         @Nullable Class<?> type,
         boolean areValuesLocal,
         boolean isTransactionAware,
-        @Nullable Duration loadTimeout) {
+        @Nullable Duration loadTimeout,
+        String version) {
 
     /**
      * Returns the name of the coherent cache behind one of Spring's. Spring permits any name. If the cluster doesn't,

@@ -54,6 +54,7 @@ final class CacheStore {
     private final CoherentCache<String, Bytes> entries;
     private final CacheValues values;
     private final LocalObjects objects;
+    private final ResultVersion resultVersion;
 
     /** Null in an application without transactions. */
     private final @Nullable EvictionLog evictions;
@@ -77,6 +78,7 @@ final class CacheStore {
         this.values = values;
         this.isTransactionAware = setup.isTransactionAware();
         this.objects = new LocalObjects(entries.config().maxEntries());
+        this.resultVersion = ResultVersion.of(setup.version());
         this.evictions = evictions;
         this.options = CallOptions.DEFAULT.within(entries.config().timeout());
         // The probe removes a text that no key has.
@@ -150,18 +152,20 @@ final class CacheStore {
 
     /**
      * Returns whether an entry has JSON for this key and this kind of reader. An entry of an older release doesn't name
-     * its key's fields. An annotated method loads it again, but a direct reader has no other source.
+     * its key's fields. An annotated method loads it again, but a direct reader has no other source. The same
+     * holds for an entry of another {@linkplain ResultVersion version}.
      */
-    static boolean isReadable(CacheKey key, Bytes stored, BooleanSupplier isDirect) {
+    boolean isReadable(CacheKey key, Bytes stored, BooleanSupplier isDirect) {
         if (!isShared(stored) || isOfAnotherKey(key, stored)) {
             return false;
         }
-        boolean isCertain = StoredJson.keyFields(stored) == key.fields() && !isForDirectReads(stored);
+        boolean isCertain = StoredJson.keyFields(stored) == key.fields() && resultVersion.matches(stored);
         return isCertain || isDirect.getAsBoolean();
     }
 
     static boolean isForDirectReads(Bytes stored) {
-        return StoredJson.basis(stored) != StoredJson.FOR_ALL;
+        long basis = StoredJson.basis(stored);
+        return basis != StoredJson.FOR_ALL && !ResultVersion.isIn(basis);
     }
 
     private static boolean isShared(Bytes stored) {
@@ -228,7 +232,7 @@ final class CacheStore {
         StoredJson json = value.json();
         return json == null
                 ? LocalObjects.token(basis)
-                : json.write(key.fields(), value.isExact() ? StoredJson.FOR_ALL : basis);
+                : json.write(key.fields(), value.isExact() ? resultVersion.newBasis() : basis);
     }
 
     /** Returns the basis of a value that is written without a mark. It is negative, so that it equals no version. */

@@ -197,7 +197,7 @@ final class SinkronCache implements Cache {
         if (required == null || (found != null && (value == null || ClassUtils.isAssignableValue(required, value)))) {
             return cast(counted(found));
         }
-        if (entry.isPresent() && CacheStore.isReadable(id, entry.get().value(), () -> true)) {
+        if (entry.isPresent() && store.isReadable(id, entry.get().value(), () -> true)) {
             found = new SimpleValueWrapper(
                     store.values().decodeAs(required, entry.get().value()));
         } else if (found != null) {
@@ -343,7 +343,7 @@ final class SinkronCache implements Cache {
                 ? found
                 : entry.map(CacheEntry::value)
                         .filter(stored ->
-                                CacheStore.isForDirectReads(stored) && CacheStore.isReadable(key, stored, isDirect))
+                                CacheStore.isForDirectReads(stored) && store.isReadable(key, stored, isDirect))
                         .map(stored -> new SimpleValueWrapper(store.values().decodeAs(Object.class, stored)))
                         .orElse(null);
     }

@@ -17,6 +17,7 @@ import org.jspecify.annotations.NullMarked;
  * key's fields}. The second is set in an entry that is <i>for direct reads</i> only, because it may differ from what an
  * annotated method would return. It is the {@linkplain LocalObjects basis} of the local objects that belong to the
  * entry. Such an entry stores its fingerprint inverted, so that the annotations of release 0.3.0 miss it, too.
+ * The entries of a cache with a {@linkplain ResultVersion version} have that form as well.
  *
  * @param fingerprint empty for null, and for an entry of release 0.2.0
  */
