@@ -2,6 +2,7 @@ package io.sinkron.spring.cache;
 
 import io.sinkron.Bytes;
 import io.sinkron.Codec;
+import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.lang.reflect.TypeVariable;
@@ -18,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -80,6 +82,7 @@ final class CacheValues {
 
     private final AtomicBoolean hasExplained = new AtomicBoolean();
     private final AtomicBoolean hasWarnedOfPut = new AtomicBoolean();
+    private final AtomicBoolean hasWarnedOfField = new AtomicBoolean();
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     CacheValues(String cache, CacheSetup setup, Function<Type, Codec<Object>> codecs) {
@@ -158,10 +161,29 @@ final class CacheValues {
             if (json.size() > maxBytes.get()) {
                 return staysLocal(value, tooLarge(json), true);
             }
-            var unused = decode(written, json);
+            warnOfLostField(value, decode(written, json));
             return new Encoded(value, json, false, null);
         } catch (Exception | StackOverflowError | LinkageError unfit) {
             return staysLocal(value, reason(value, unfit), true);
+        }
+    }
+
+    private void warnOfLostField(Object value, @Nullable Object copy) {
+        if (hasWarnedOfField.get()) {
+            return;
+        }
+        Optional<Field> lost = LostFields.find(value, copy, part -> {
+            Codec<Object> codec = codec(part.getClass());
+            return codec.decode(codec.encode(part));
+        });
+        if (lost.isPresent() && !hasWarnedOfField.getAndSet(true)) {
+            LOG.warn(
+                    "A value that was put into cache '{}' loses its field {}.{} in JSON, so other instances get it"
+                            + " without that content. Let JSON carry the field, or set sinkron.caches[{}].values=local",
+                    cache,
+                    lost.get().getDeclaringClass().getName(),
+                    lost.get().getName(),
+                    cache);
         }
     }
 

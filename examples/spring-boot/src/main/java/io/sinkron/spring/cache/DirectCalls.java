@@ -95,7 +95,7 @@ final class DirectCalls {
                 : ValueFields.isProxy(part.getClass());
     }
 
-    private static boolean mayBeWritten(Field field) {
+    static boolean mayBeWritten(Field field) {
         return !Modifier.isTransient(field.getModifiers())
                 && !field.isSynthetic()
                 && !ValueFields.hasAnnotation(field, "JsonIgnore");

@@ -1,0 +1,133 @@
+package io.sinkron.spring.cache;
+
+import java.lang.reflect.Field;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds a field of a value whose content doesn't come back from JSON. Another class of number or collection is no loss,
+ * and neither is another time zone.
+ *
+ * <p>The search serves only a warning, so it takes a sample of a large value. It enters only what JSON has written, and
+ * so loads no lazy association.
+ */
+@NullMarked
+final class LostFields {
+    private static final int MAX_OBJECTS = 256;
+    private static final int MAX_COPIES = 16;
+
+    private final Copier copier;
+    private final Queue<Part> open = new ArrayDeque<>();
+    private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+    private int copies;
+
+    /** Writes an object as JSON, and reads it as its own class. */
+    interface Copier {
+        @Nullable
+        Object copy(Object value) throws Exception;
+    }
+
+    /** The copy is null for an element of a collection, whose order and type JSON may have changed. */
+    private record Part(Object value, @Nullable Object copy) {}
+
+    private LostFields(Copier copier) {
+        this.copier = copier;
+    }
+
+    /** Returns a field that the copy has lost, the outermost first. Never fails. */
+    static Optional<Field> find(Object value, @Nullable Object copy, Copier copier) {
+        LostFields search = new LostFields(copier);
+        search.add(value, copy);
+        Optional<Field> lost = Optional.empty();
+        while (lost.isEmpty() && !search.open.isEmpty()) {
+            try {
+                lost = search.visit(search.open.remove());
+            } catch (Exception | StackOverflowError | LinkageError unreadable) {
+                // This part can't be read on its own, which says nothing about its fields.
+            }
+        }
+        return lost;
+    }
+
+    private void add(@Nullable Object value, @Nullable Object copy) {
+        if (value != null && !isSimple(value) && seen.size() < MAX_OBJECTS && seen.add(value)) {
+            open.add(new Part(value, copy));
+        }
+    }
+
+    private Optional<Field> visit(Part part) throws Exception {
+        Object value = part.value();
+        Collection<?> elements = elements(value);
+        if (elements != null) {
+            elements.stream().limit(MAX_OBJECTS).forEach(element -> add(element, null));
+            return Optional.empty();
+        } else if (ValueFields.of(value.getClass()).isEmpty()) {
+            return Optional.empty();
+        }
+        Object copy = part.copy();
+        if (copy == null || !copy.getClass().isInstance(value)) {
+            copy = copies++ < MAX_COPIES ? copier.copy(value) : null;
+        }
+        return copy == null ? Optional.empty() : compareFields(value, copy);
+    }
+
+    private Optional<Field> compareFields(Object value, Object copy) {
+        for (Field field : ValueFields.of(value.getClass())) {
+            Object content = ValueFields.read(field, value);
+            // Jackson restores a back reference only within its parent.
+            if (content == null
+                    || field.getName().contains("$")
+                    || ValueFields.hasAnnotation(field, "JsonBackReference")) {
+                continue;
+            }
+            Object copied = field.getDeclaringClass().isInstance(copy) ? ValueFields.read(field, copy) : null;
+            // Hidden content may be lazy. PlainData compares its class first, and then doesn't touch it.
+            if (copied == content) {
+                continue;
+            }
+            boolean isHidden = !DirectCalls.mayBeWritten(field);
+            if (copied == null || (isHidden ? !PlainData.isSame(content, copied) : isLost(content, copied))) {
+                return Optional.of(field);
+            } else if (!isHidden) {
+                add(content, copied);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean isLost(Object content, Object copied) {
+        return isSimple(content)
+                ? content.getClass() == copied.getClass() && !content.equals(copied)
+                : isEmpty(copied) && !isEmpty(content);
+    }
+
+    private static boolean isSimple(Object value) {
+        return value instanceof Enum || PlainData.valueClasses().contains(value.getClass());
+    }
+
+    private static boolean isEmpty(Object value) {
+        Collection<?> elements = elements(value);
+        return elements != null && elements.isEmpty();
+    }
+
+    /** Returns null for a value that is no container. */
+    private static @Nullable Collection<?> elements(Object value) {
+        if (value instanceof Map<?, ?> map) {
+            return map.values();
+        } else if (value instanceof Optional<?> optional) {
+            return optional.stream().toList();
+        } else if (value instanceof Object[] array) {
+            return Arrays.asList(array);
+        }
+        return value instanceof Collection<?> collection ? collection : null;
+    }
+}
