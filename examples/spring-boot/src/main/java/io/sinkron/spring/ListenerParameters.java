@@ -1,13 +1,15 @@
 package io.sinkron.spring;
 
 import io.sinkron.queue.Delivery;
+import io.sinkron.queue.QueuedMessage;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.convert.ApplicationConversionService;
@@ -19,9 +21,12 @@ import org.springframework.core.annotation.AnnotatedMethod;
 import org.springframework.core.convert.ConversionException;
 import org.springframework.core.convert.ConversionService;
 import org.springframework.core.convert.TypeDescriptor;
+import org.springframework.messaging.Message;
+import org.springframework.messaging.MessageHeaders;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.handler.annotation.Headers;
 import org.springframework.messaging.handler.annotation.ValueConstants;
+import org.springframework.messaging.support.GenericMessage;
 import org.springframework.util.Assert;
 
 /** Makes the arguments of a {@link QueueListener} method from a delivery. */
@@ -40,21 +45,40 @@ final class ListenerParameters {
             Header header = parameter.getParameterAnnotation(Header.class);
             if (header != null) {
                 arguments.add(header(parameter, header, resolver));
+            } else if (parameter.getParameterType() == MessageHeaders.class) {
+                arguments.add(ListenerParameters::springHeaders);
             } else if (parameter.hasParameterAnnotation(Headers.class)) {
                 Assert.isTrue(parameter.getParameterType() == Map.class, "@Headers needs a Map<String, String>");
                 arguments.add(Delivery::headers);
             } else {
                 ResolvableType type = ResolvableType.forType(
                         GenericTypeResolver.resolveType(parameter.getGenericParameterType(), beanClass));
-                boolean isDelivery = type.toClass() == Delivery.class;
-                ResolvableType value = isDelivery ? type.getGeneric() : type;
+                Assert.isTrue(
+                        type.toClass() != io.sinkron.queue.Message.class,
+                        "Sinkron's Message is for sending; take a Delivery, or org.springframework.messaging.Message");
+                Function<Delivery<?>, @Nullable Object> envelope = envelope(type.toClass());
+                ResolvableType value = envelope != null ? type.getGeneric() : type;
                 Assert.isTrue(value.resolve() != null, "name the type of the value, as in Delivery<Order>");
                 contents.add(value.getType());
-                arguments.add(isDelivery ? delivery -> delivery : Delivery::value);
+                arguments.add(envelope != null ? envelope : Delivery::value);
             }
         }
         Assert.isTrue(contents.size() == 1, FORM);
         this.valueType = contents.get(0);
+    }
+
+    /** Returns how to make a parameter that has the value inside; null for a parameter that is the value. */
+    private static @Nullable Function<Delivery<?>, @Nullable Object> envelope(Class<?> type) {
+        if (type == Delivery.class || type == QueuedMessage.class) {
+            return delivery -> delivery;
+        } else if (type == Message.class || type == GenericMessage.class) {
+            return delivery -> new GenericMessage<Object>(delivery.value(), springHeaders(delivery));
+        }
+        return null;
+    }
+
+    private static MessageHeaders springHeaders(Delivery<?> delivery) {
+        return new MessageHeaders(Collections.<String, Object>unmodifiableMap(delivery.headers()));
     }
 
     private static Function<Delivery<?>, @Nullable Object> header(
@@ -64,17 +88,20 @@ final class ListenerParameters {
         String named = resolver.apply(set.name().isEmpty() ? set.value() : set.name());
         String name = named.isEmpty() && parameterNames != null ? parameterNames[parameter.getParameterIndex()] : named;
         Assert.isTrue(!name.isEmpty(), "name the header in @Header, or compile with javac -parameters");
-        String otherwise =
-                set.defaultValue().equals(ValueConstants.DEFAULT_NONE) ? null : resolver.apply(set.defaultValue());
         Class<?> type = parameter.getParameterType();
-        boolean isRequired = (set.required() && type != Optional.class) || type.isPrimitive();
+        boolean isOptional = !set.required() || isOptional(parameter);
+        String otherwise = !set.defaultValue().equals(ValueConstants.DEFAULT_NONE)
+                ? resolver.apply(set.defaultValue())
+                : isOptional && type == boolean.class ? "false" : null;
+        boolean isRequired = !isOptional || type.isPrimitive();
         ConversionService conversions = ApplicationConversionService.getSharedInstance();
         TypeDescriptor from = TypeDescriptor.valueOf(String.class);
         TypeDescriptor to = new TypeDescriptor(parameter);
         Assert.isTrue(
                 conversions.canConvert(from, to), "the header '" + name + "' is a text, and can't become a " + to);
         return delivery -> {
-            String text = delivery.headers().getOrDefault(name, otherwise);
+            String sent = delivery.headers().get(name);
+            String text = sent == null || (sent.isEmpty() && type.isPrimitive() && otherwise != null) ? otherwise : sent;
             Assert.isTrue(text != null || !isRequired, () -> "the header '" + name + "' is missing");
             try {
                 return conversions.convert(text, from, to);
@@ -82,6 +109,13 @@ final class ListenerParameters {
                 throw new IllegalArgumentException("the header '" + name + "' is not a " + type.getName(), wrong);
             }
         };
+    }
+
+    /** Spring 6 doesn't see a {@code Nullable} that annotates the type, as that of JSpecify does. */
+    private static boolean isOptional(MethodParameter parameter) {
+        return parameter.isOptional()
+                || Stream.of(parameter.getParameter().getAnnotatedType().getAnnotations())
+                        .anyMatch(found -> found.annotationType().getSimpleName().equals("Nullable"));
     }
 
     Type valueType() {

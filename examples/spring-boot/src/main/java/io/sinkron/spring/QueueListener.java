@@ -26,6 +26,11 @@ import org.springframework.messaging.handler.annotation.Headers;
  * message is acknowledged when the method returns, after its transaction. If it throws, the message comes again.
  * A {@link PostponeException} puts it off without a failure.
  *
+ * <p>Spring's {@code Message<Order>} may stand for the value, and a {@code MessageHeaders} parameter gets all headers.
+ * In both, Spring sets {@code id} and {@code timestamp} anew for each delivery; {@link Header} reads a sender's headers
+ * of these names. A header is optional if it has {@code required = false} or a default, or if its parameter is an
+ * {@code Optional} or nullable. An optional {@code boolean} is false without its header. Other primitives need a default.
+ *
  * <p>A message that doesn't decode to the value, or lacks a required header, goes at once to the dead-letter queue
  * that the properties name. Without one it counts as a failure, because another version of the application may
  * be able to read it.
