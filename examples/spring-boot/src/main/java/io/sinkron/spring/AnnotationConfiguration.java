@@ -86,6 +86,11 @@ final class AnnotationConfiguration {
         return new QueueListeners(context, used);
     }
 
+    @Bean
+    static EarlyBeans sinkronEarlyBeans(ConfigurableListableBeanFactory beans) {
+        return new EarlyBeans(beans);
+    }
+
     /** Nothing asks for a bean that only listens. */
     @Bean
     static LazyInitializationExcludeFilter sinkronEagerListeners(ApplicationContext context) {

@@ -36,13 +36,21 @@ final class ListenerMethod {
     private static final ThreadLocal<@Nullable Observation> FAILED = new ThreadLocal<>();
 
     private final AnnotatedMethod<QueueListener> source;
-    private final Object bean;
-    private final Method invocable;
     private final String id;
     private final String queue;
     private final boolean startsByItself;
     private final ListenerParameters parameters;
     private final ConsumerOptions options;
+    private volatile Target target;
+
+    private record Target(Object bean, Method invocable) {
+        /** @throws IllegalStateException if the bean is a proxy without that method */
+        static Target of(Object bean, Method method) {
+            Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
+            ReflectionUtils.makeAccessible(invocable);
+            return new Target(bean, invocable);
+        }
+    }
 
     private ListenerMethod(AnnotatedMethod<QueueListener> source, Object bean) {
         Method method = source.method();
@@ -53,9 +61,7 @@ final class ListenerMethod {
                         && !AnnotatedElementUtils.hasAnnotation(source.beanClass(), Async.class),
                 "a message is acknowledged when the method returns; return void, without @Async, and set concurrency");
         this.source = source;
-        this.bean = bean;
-        this.invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
-        ReflectionUtils.makeAccessible(invocable);
+        this.target = Target.of(bean, method);
         this.id = source.text(source.annotation().id());
         this.queue = source.text(source.annotation().value());
         this.startsByItself = source.flag(
@@ -123,6 +129,18 @@ final class ListenerMethod {
         return startsByItself;
     }
 
+    /**
+     * Makes the calls go to the bean as the context hands it out. A post-processor sees neither the proxies of later
+     * processors, nor that of a bean in a circular reference.
+     */
+    void callThrough(Object finished) {
+        try {
+            target = Target.of(finished, source.method());
+        } catch (IllegalStateException hidesMethod) {
+            // A proxy of interfaces that lack the method has no advice for it, so the calls go to the inner bean.
+        }
+    }
+
     QueueConsumer subscribe(ApplicationContext beans) {
         SinkronProperties.QueueOptions settings = PropertyKeys.asWritten(
                         "queues", beans.getBean(SinkronProperties.class).queues(), beans.getEnvironment())
@@ -172,7 +190,8 @@ final class ListenerMethod {
                 throw poison;
             }
             try {
-                invocable.invoke(bean, arguments);
+                Target called = target;
+                called.invocable().invoke(called.bean(), arguments);
             } catch (InvocationTargetException thrown) {
                 if (thrown.getTargetException() instanceof PostponeException later) {
                     delivery.postpone(later.delay());

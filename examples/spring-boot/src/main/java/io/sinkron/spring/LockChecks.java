@@ -27,18 +27,23 @@ final class LockChecks implements BeanPostProcessor {
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
-        Transactions.watch(bean, CurrentLock::isPresent, CurrentLock::beforeCommit);
         Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
         if (!checked.contains(type)) {
             AnnotatedMethod.all(type, WithLock.class, resolver).forEach(this::checkLock);
             AnnotatedMethod.all(type, RunOnce.class, resolver).forEach(this::checkJob);
             checked.add(type);
         }
+        connect(bean);
+        return bean;
+    }
+
+    /** Connects a transaction manager to the locks, and a proxy's retries to its jobs. Call it once for each bean. */
+    static void connect(Object bean) {
+        Transactions.watch(bean, CurrentLock::isPresent, CurrentLock::beforeCommit);
         // This processor has no order, so it runs after Spring's own have added their advice.
         if (bean instanceof Advised proxy && !proxy.isFrozen()) {
             RunOnceInterceptor.encloseRetries(proxy);
         }
-        return bean;
     }
 
     private void checkLock(AnnotatedMethod<WithLock> source) {

@@ -13,6 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.Lifecycle;
@@ -48,13 +50,14 @@ final class QueueListeners implements BeanPostProcessor, SmartLifecycle, QueueLi
                 boolean isSingleton = !context.containsBean(beanName) || context.isSingleton(beanName);
                 add(
                         ListenerMethod.of(method, bean, isSingleton),
+                        bean instanceof FactoryBean ? BeanFactory.FACTORY_BEAN_PREFIX + beanName : beanName,
                         beanName + "." + method.method().getName());
             }
         }
         return bean;
     }
 
-    private synchronized void add(ListenerMethod method, String usualId) {
+    private synchronized void add(ListenerMethod method, String beanName, String usualId) {
         String id = method.id().isEmpty() ? usualId : method.id();
         for (int i = 2; method.id().isEmpty() && listeners.containsKey(id); i++) {
             id = usualId + "#" + i;
@@ -63,7 +66,7 @@ final class QueueListeners implements BeanPostProcessor, SmartLifecycle, QueueLi
                 !listeners.containsKey(id),
                 "@QueueListener on " + method.name() + ": another listener has the id '" + id + "' too");
         used.add(ServiceKind.QUEUES);
-        Listener listener = new Listener(method);
+        Listener listener = new Listener(method, beanName);
         listeners.put(id, listener);
         listener.subscribeIfWanted();
     }
@@ -87,6 +90,7 @@ final class QueueListeners implements BeanPostProcessor, SmartLifecycle, QueueLi
         if (isRunning()) {
             return;
         }
+        List.copyOf(listeners.values()).forEach(Listener::findFinishedBean);
         stopped = new CompletableFuture<>();
         try {
             List.copyOf(listeners.values()).forEach(Listener::subscribeIfWanted);
@@ -136,12 +140,20 @@ final class QueueListeners implements BeanPostProcessor, SmartLifecycle, QueueLi
     /** Guarded by the outer object. */
     private final class Listener implements Lifecycle {
         private final ListenerMethod method;
+        private final String beanName;
         private boolean isWanted;
         private @Nullable QueueConsumer consumer;
 
-        Listener(ListenerMethod method) {
+        Listener(ListenerMethod method, String beanName) {
+            this.beanName = beanName;
             this.method = method;
             this.isWanted = method.startsByItself();
+        }
+
+        void findFinishedBean() {
+            if (context.containsLocalBean(beanName)) {
+                method.callThrough(context.getBean(beanName));
+            }
         }
 
         void subscribeIfWanted() {
