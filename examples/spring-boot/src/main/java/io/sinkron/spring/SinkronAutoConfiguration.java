@@ -15,6 +15,7 @@ import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -38,8 +39,34 @@ import org.springframework.core.env.Environment;
 /**
  * Starts a node from the properties below {@code sinkron}, and connects it to Spring. The application's own beans
  * replace the {@link Sinkron}, the {@link Codecs}, the {@link QueueSender} and the {@link CacheManager}. With
- * {@code sinkron.enabled=false} none of this applies. A cache provider that the application has configured stays,
- * unless a cluster, a bean or a property asks for Sinkron's caches.
+ * {@code sinkron.enabled=false} none of this applies.
+ *
+ * <h2>Who provides the caches</h2>
+ *
+ * <p>Set {@code spring.cache.type}: to {@code sinkron}, or to another provider's name. Without that property, the first
+ * rule that applies decides:
+ *
+ * <ol>
+ * <li>A {@code CacheManager} bean of the application serves. It does so with the property, too.
+ * <li>Sinkron serves if the application has {@code sinkron.members}, {@code sinkron.servers}, a property that begins
+ *     with {@code sinkron.cache}, a {@link Sinkron} bean or a {@link SinkronCustomizer} bean.
+ * <li>The provider that Spring Boot chooses serves if the application has configured it.
+ * <li>Sinkron serves, even if another provider is on the class path.
+ * </ol>
+ *
+ * <p>A provider counts as configured by a bean such as a {@code Caffeine} builder or a customizer, or by its properties
+ * below {@code spring.cache}. Sinkron reads {@code spring.cache.caffeine.spec} and
+ * {@code spring.cache.redis.time-to-live} itself, so these two don't count. Redis also counts as configured by a
+ * connection factory of the application, or by another address than {@code localhost:6379}. Such a connection doesn't
+ * count if a cached method returns a class that isn't {@code Serializable}. Under the third rule,
+ * {@code @ConditionalOnBean} doesn't see the provider's manager.
+ *
+ * <p>When Sinkron takes over, one line in the log names the provider that Spring Boot would have chosen. The line is a
+ * warning if a setting has no effect on Sinkron's caches, or if a shared cache becomes that of one process. The
+ * provider's other beans stay, such as the {@code javax.cache.CacheManager}.
+ *
+ * <p>A manager of the application gets a warning beside {@code spring.cache.type=sinkron} or the properties of Sinkron's
+ * caches. Beside a mere cluster it gets one too, unless it is primary or is named {@code cacheManager}.
  */
 @NullMarked
 @AutoConfiguration(
@@ -108,6 +135,14 @@ public final class SinkronAutoConfiguration {
         return new NodeAvailability(health, isHealthOn && properties.required());
     }
 
+    @Bean
+    @ConditionalOnBean(CacheAspectSupport.class)
+    @ConditionalOnProperty(name = "spring.cache.type", havingValue = "sinkron", matchIfMissing = true)
+    static BeanFactoryPostProcessor sinkronOwnManagerWarning(ConfigurableApplicationContext context) {
+        return beans -> new ProviderChoice(context, SinkronAutoConfiguration.class, SinkronCustomizer.class, List.of())
+                .warnOfOwnManager();
+    }
+
     /**
      * Applies with {@code @EnableCaching}, unless the application has a cache manager of its own or names another type.
      * The {@link ProviderChoice} may still hand the caches back to Spring Boot.
@@ -163,8 +198,9 @@ public final class SinkronAutoConfiguration {
         /** A bean of its own, because an aspect's configurer may ask for the manager. */
         @Bean(VIEWS)
         @Lazy(false)
-        InitializingBean sinkronCacheViews(SinkronCacheManager manager, List<CacheAspectSupport> aspects) {
-            return () -> aspects.forEach(manager::serve);
+        InitializingBean sinkronCacheViews(BeanFactory beans, List<CacheAspectSupport> aspects) {
+            CacheManager manager = beans.getBean("cacheManager", CacheManager.class);
+            return () -> aspects.forEach(aspect -> SinkronCacheManager.serve(aspect, manager));
         }
     }
 }

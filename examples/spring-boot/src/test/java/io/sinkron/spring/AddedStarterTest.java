@@ -69,7 +69,7 @@ class AddedStarterTest {
     private static String cluster;
 
     /** The class path of an application: the packages of the providers that Spring Boot prefers are hidden. */
-    private enum Provider {
+    enum Provider {
         JCACHE("jcache"),
         REDIS("redis", "javax.cache"),
         CAFFEINE("caffeine", "javax.cache", "org.springframework.data.redis"),
@@ -137,11 +137,17 @@ class AddedStarterTest {
 
     /** Starts an application from properties, classes and beans, with Spring Boot's configuration of caches. */
     private static ConfigurableApplicationContext start(Provider provider, Object... parts) {
+        return startWithOnly(
+                provider,
+                Stream.concat(Stream.of(Prices.class), Stream.of(parts)).toArray());
+    }
+
+    static ConfigurableApplicationContext startWithOnly(Provider provider, Object... parts) {
         AnnotationConfigApplicationContext app = new AnnotationConfigApplicationContext();
         app.setClassLoader(provider.classPath());
-        app.register(Prices.class);
         List<Class<?>> automatic = new ArrayList<>(List.of(
                 SinkronAutoConfiguration.class,
+                SwitchedOffAutoConfiguration.class,
                 AopAutoConfiguration.class,
                 load(BOOT_CACHE + "CacheAutoConfiguration")));
         if (provider == Provider.REDIS) {
@@ -169,7 +175,7 @@ class AddedStarterTest {
     }
 
     /** Implements one of Spring Boot's customizers, whose packages differ between its lines. */
-    private static <T> Object customizer(String name, Class<T> target, Consumer<T> change) {
+    static <T> Object customizer(String name, Class<T> target, Consumer<T> change) {
         Object identity = new Object();
         return Proxy.newProxyInstance(
                 AddedStarterTest.class.getClassLoader(),

@@ -26,6 +26,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.cache.CacheManager;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /**
@@ -94,13 +95,53 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
             provider.installBesideSinkron(registry);
         }
         registry.registerBeanDefinition(MANAGER, own);
+        // The start may fail before any manager exists, if a bean injects that of the replaced provider.
+        announce(!mayHaveCluster());
+    }
+
+    /** Gives an application whose starter is switched off the provider's beans that it has with the starter. */
+    public static void keepOtherBeans(ConfigurableApplicationContext context, BeanDefinitionRegistry registry) {
+        BeanDefinition manager = registry.getBeanDefinition(MANAGER);
+        registry.removeBeanDefinition(MANAGER);
+        BootProvider.find(context).ifPresent(provider -> provider.installBesideSinkron(registry));
+        registry.registerBeanDefinition(MANAGER, manager);
+    }
+
+    /** Warns if a manager of the application has left no choice, although the application may expect Sinkron's caches. */
+    public void warnOfOwnManager() {
+        ConfigurableListableBeanFactory beans = context.getBeanFactory();
+        List<String> managers = List.of(beans.getBeanNamesForType(CacheManager.class, true, false));
+        if (managers.isEmpty()
+                || beans.containsBean("cacheResolver")
+                || beans.getBeanNamesForType(ProviderChoice.class, true, false).length > 0) {
+            return;
+        }
+        boolean isMeantForAll = managers.contains(MANAGER)
+                || managers.stream()
+                        .filter(beans::containsBeanDefinition)
+                        .anyMatch(name -> beans.getBeanDefinition(name).isPrimary());
+        if (areCachesWanted() || (mayHaveCluster() && !isMeantForAll)) {
+            LOG.warn(
+                    "The application's CacheManager {} serves all cache annotations, even with"
+                            + " spring.cache.type=sinkron, so Sinkron shares no value and no eviction. To use Sinkron's"
+                            + " caches beside it, declare it with @Bean(defaultCandidate = false) and another name than"
+                            + " 'cacheManager'. If it shall serve all, set spring.cache.type to its provider",
+                    managers);
+        }
     }
 
     private boolean isSinkronWanted() {
-        ConfigurableListableBeanFactory beans = context.getBeanFactory();
+        return areCachesWanted() || mayHaveCluster();
+    }
+
+    private boolean areCachesWanted() {
         return context.getEnvironment().containsProperty(BootProvider.TYPE)
-                || !properties("sinkron.cache").isEmpty()
-                || hasValue("sinkron.members")
+                || !properties("sinkron.cache").isEmpty();
+    }
+
+    private boolean mayHaveCluster() {
+        ConfigurableListableBeanFactory beans = context.getBeanFactory();
+        return hasValue("sinkron.members")
                 || hasValue("sinkron.servers")
                 || Stream.of(Sinkron.class, customizer)
                         .flatMap(type -> Stream.of(
@@ -164,11 +205,18 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
     }
 
     /**
-     * Logs the one line that tells which provider Sinkron's caches replace.
+     * Corrects the line about a shared provider if the application's beans turn out to make no cluster.
      *
      * @param isAlone whether the node is a cluster of its own
      */
     public void report(boolean isAlone) {
+        if (isAlone && replaced != null && replaced.isShared() && mayHaveCluster()) {
+            announce(true);
+        }
+    }
+
+    /** Logs the line that tells which provider Sinkron's caches replace. */
+    private void announce(boolean isAlone) {
         if (replaced == null) {
             LOG.info("Sinkron provides Spring's caches. Spring Boot would have chosen no provider");
             return;

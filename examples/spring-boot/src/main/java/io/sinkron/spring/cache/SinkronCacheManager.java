@@ -68,10 +68,14 @@ public final class SinkronCacheManager implements CacheManager {
         caches.values().forEach(observer);
     }
 
-    /** Makes the aspect give each call of an annotated method its own view of this manager's caches. */
-    public void serve(CacheAspectSupport aspect) {
+    /**
+     * Makes the aspect give each call of an annotated method its own view of Sinkron's caches.
+     *
+     * @param manager Sinkron's manager, or the mock or wrapper that has taken its place
+     */
+    public static void serve(CacheAspectSupport aspect, CacheManager manager) {
         CacheResolver own = aspect.getCacheResolver();
-        CacheResolver resolver = own != null ? own : new SimpleCacheResolver(this);
+        CacheResolver resolver = own != null ? own : new SimpleCacheResolver(manager);
         aspect.setCacheResolver(call -> {
             Collection<? extends Cache> resolved = resolver.resolveCaches(call);
             List<Cache> views = new ArrayList<>(resolved.size());
