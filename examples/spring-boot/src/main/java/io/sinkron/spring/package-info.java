@@ -8,6 +8,15 @@
  * <p>Every text in one of the starter's annotations may have placeholders, as in <code>"${jobs.name}"</code>, and
  * expressions, as in <code>"#{…}"</code>. Both are resolved only once, and not for each call.
  *
+ * <h2>Namespaces</h2>
+ *
+ * <p>{@code sinkron.namespace} has at most 64 of the characters {@code A-Z a-z 0-9 . _ -}. Properties, annotations and
+ * Spring's meters name a cache without it. The cluster, the node's meters, and a job's log lines and timer have the whole
+ * name, such as {@code billing:cleanup}. A {@code @WithLock} method that must exclude a job needs that whole name, too.
+ * If you create a {@code SinkronLockProvider} yourself, pass it the namespace.
+ *
+ * <p>A new namespace begins with empty caches and without ticks. So a job may run again for its current tick.
+ *
  * <h2>Class data sharing</h2>
  *
  * <p>A training run with {@code -Dspring.context.exit=onRefresh} gets a node in memory. It touches no cluster and no
@@ -46,6 +55,11 @@
  * <li>{@code Cache.get(key)} loads no class. It finds a value that another instance has put if the value consists of
  *     the JDK's classes, or if this instance has named its type in a method, in a call or in the option {@code type}.
  * <li>The instance that has put a value directly gets the object itself if JSON would change it.
+ * <li>The warning about a field that a direct {@code put} loses comes once for each cache. Of a large value, only the
+ *     first objects are checked.
+ * <li>Direct calls ignore the option {@code version}, also {@code Cache.get(key, loader)}. An annotated method gets a
+ *     value that was put directly only if both instances have the same version. An empty version exempts a cache from
+ *     the version in {@code sinkron.cache-defaults}.
  * </ul>
  *
  * <h2>Caches in transactions</h2>
