@@ -56,7 +56,7 @@
  *     the JDK's classes, or if this instance has named its type in a method, in a call or in the option {@code type}.
  * <li>The instance that has put a value directly gets the object itself if JSON would change it.
  * <li>The warning about a field that a direct {@code put} loses comes once for each cache. Of a large value, only the
- *     first objects are checked.
+ *     first objects are checked. After about 100 values that JSON changes, only a sample of the puts is checked.
  * <li>Direct calls ignore the option {@code version}, also {@code Cache.get(key, loader)}. An annotated method gets a
  *     value that was put directly only if both instances have the same version. An empty version exempts a cache from
  *     the version in {@code sinkron.cache-defaults}.

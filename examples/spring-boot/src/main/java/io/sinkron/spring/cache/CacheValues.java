@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -46,6 +47,9 @@ import org.springframework.core.ResolvableType;
 @NullMarked
 final class CacheValues {
     private static final Logger LOG = LoggerFactory.getLogger(CacheValues.class);
+
+    /** So many puts are searched for a lost field, and then one in so many. A prime meets every step of a loop. */
+    private static final int SEARCHED_PUTS = 101;
     private static final StoredJson NULL = new StoredJson(Bytes.utf8("null"), OptionalInt.empty(), List.of());
 
     /** Stands for the type of a collection or map that was put directly, and has only the JDK's classes. */
@@ -83,6 +87,7 @@ final class CacheValues {
     private final AtomicBoolean hasExplained = new AtomicBoolean();
     private final AtomicBoolean hasWarnedOfPut = new AtomicBoolean();
     private final AtomicBoolean hasWarnedOfField = new AtomicBoolean();
+    private final AtomicLong inexactPuts = new AtomicLong();
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     CacheValues(String cache, CacheSetup setup, Function<Type, Codec<Object>> codecs) {
@@ -169,7 +174,9 @@ final class CacheValues {
     }
 
     private void warnOfLostField(Object value, @Nullable Object copy) {
-        if (hasWarnedOfField.get()) {
+        // The search costs more than the put, and most caches lose nothing.
+        long number = inexactPuts.getAndIncrement();
+        if (hasWarnedOfField.get() || (number > SEARCHED_PUTS && number % SEARCHED_PUTS != 0)) {
             return;
         }
         Optional<Field> lost = LostFields.find(value, copy, part -> {
