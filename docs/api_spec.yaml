@@ -634,7 +634,7 @@ paths:
     get:
       tags: [locks]
       operationId: listTicks
-      summary: The last tick of each job that a Java program runs with `runOnce`, in order of the names' bytes; linearizable.
+      summary: The last tick of each scheduled job of the Java programs, in order of the names' bytes; linearizable.
       parameters:
         - name: prefix
           in: query
@@ -661,7 +661,13 @@ paths:
                       properties:
                         name: {type: string, description: Of the job and of its lock.}
                         tick: {type: integer, format: int64}
-                        began_at_ms: {type: integer, format: int64, description: 'When the job got its lock, in cluster time.'}
+                        began_at_ms:
+                          type: integer
+                          format: int64
+                          description: >-
+                            When the tick was recorded, in cluster time. For `schedule` and `runOnce` that is when the job got its
+                            lock, so it is no proof of success. For a job that runs until done it is the end of the run, despite the
+                            name. The first run of `scheduleUntilDone` also records the millisecond before its tick, when it begins.
                   next: {$ref: '#/components/schemas/Next'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -1835,6 +1841,7 @@ paths:
                   node: {type: string}
                   leader: {type: [string, 'null'], description: As far as this node knows.}
                   client: {type: boolean, description: 'Whether this node is a client. It is not among the members then, and reports what its member knows.'}
+                  token_role: {type: string, description: 'The role of the request''s token: `monitor`, `read`, `write` or `admin`. It is `admin` at a server without tokens. Releases before 0.5.0 omit the field.'}
                   term: {type: integer, format: int64, minimum: 0}
                   commit_index: {type: integer, format: int64, minimum: 0}
                   applied_index: {type: integer, format: int64, minimum: 0}
@@ -2032,7 +2039,10 @@ paths:
       description: >-
         The node takes a snapshot and sends it; the cluster stays as it is. The timeout is 60 s by default, and covers
         the time until the answer begins. A node sends four backups at a time, and drops a client that takes nothing
-        for 60 s. A server that runs as a client has no state to send, and answers 400.
+        for 30 s. A server that runs as a client has no state to send, and answers 400.
+        A download that is cut ends without its last chunk, which an HTTP client reports as an error. HTTP/1.0 has no
+        chunks, so a cut can't be seen there, nor behind a proxy that asks the server in HTTP/1.0.
+        `sinkron cluster backup DIR --from FILE` checks a saved backup, and fails if it is incomplete.
       parameters:
         - $ref: '#/components/parameters/timeout'
       responses:
@@ -2301,6 +2311,7 @@ paths:
         `what` says what has happened. The first two events have `initial: true` and say who leads and who is live. Then come the events of the last 15 minutes, but those of
         locks, queues and keys. A slow reader loses events, and is told how many by an event `member` with
         `what: events-lost` and `lost`. Every node has the same events of locks, so in the stream of all nodes they come from the asked one only. Comments (`:`) are signs of life.
+        The role `monitor` gets no `cache` events, because they name keys.
       parameters:
         - name: scope
           in: query
@@ -2370,8 +2381,14 @@ components:
       type: http
       scheme: bearer
       description: |
-        A token of the file that the server was started with; without such a file nothing is needed. Its role is `read` (every GET), `write` (also all that changes locks, queues and the cache) or `admin` (also
-        force release, deleting ticks, members, leadership and settings). Only the token that opened a session can use it, or an `admin`.
+        A token of the file that the server was started with; without such a file nothing is needed. Each role includes the ones before it:
+
+        - `monitor`: every GET but those named below. It sees no message, and no key or value of a cache. Names of locks and findings may contain keys.
+        - `read`: also `GET` of `/queues/{queue}/messages`, `/cache`, `/cache/{key}`, `/cache-states/{key}` and `/caches/{cache}/entries/{key}`, and the `cache` events.
+        - `write`: also all that changes locks, queues and the unnamed cache.
+        - `admin`: also force release, deleting ticks and entries of named caches, members, leadership, upgrades, settings and `GET /cluster/backup`.
+
+        Only the token that opened a session can use it, or an `admin`.
   headers:
     ETag:
       description: The key's version, in quotes.

@@ -54,6 +54,7 @@ final class ClusterRoutes {
         return Pending.of(Response.ok(w -> w.text("node", status.self().value())
                 .text("leader", status.leader().map(NodeId::value).orElse(null))
                 .flag("client", status.memberState() == NodeStatus.MemberState.CLIENT)
+                .text("token_role", request.role().word())
                 .integer("term", status.term())
                 .integer("commit_index", status.commitIndex())
                 .integer("applied_index", status.appliedIndex())

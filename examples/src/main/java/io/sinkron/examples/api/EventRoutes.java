@@ -9,8 +9,11 @@ import io.sinkron.examples.http.ProblemException;
 import io.sinkron.examples.http.Request;
 import io.sinkron.examples.http.Response;
 import io.sinkron.examples.http.ResponseStream;
+import io.sinkron.examples.http.Role;
 import io.sinkron.examples.http.Router;
 import java.io.ByteArrayOutputStream;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Executors;
@@ -38,20 +41,28 @@ final class EventRoutes {
 
     private final ClusterService cluster;
     private final String self;
-    private final EventFeed ofNode;
-    private final EventFeed ofCluster;
+    private final Map<Selection, EventFeed> feeds = new HashMap<>();
     private final PeerEvents peers;
     private Subscription subscription;
     private ScheduledExecutorService sender;
     private long lostBefore;
     private int turn;
 
+    /** The events that a reader gets. Readers with the same selection share a feed. */
+    private record Selection(boolean isOfCluster, boolean hasKeys) {
+        boolean allows(byte[] event) {
+            return hasKeys || !EventText.hasKey(event);
+        }
+    }
+
     EventRoutes(ClusterService cluster, PeerAccess access) {
         this.cluster = cluster;
         this.self = cluster.self().value();
-        this.ofNode = new EventFeed(self);
-        this.ofCluster = new EventFeed(self);
-        this.peers = new PeerEvents(cluster, access, ofCluster::add);
+        for (boolean isOfCluster : List.of(false, true)) {
+            feeds.put(new Selection(isOfCluster, false), new EventFeed(self));
+            feeds.put(new Selection(isOfCluster, true), new EventFeed(self));
+        }
+        this.peers = new PeerEvents(cluster, access, event -> publish(event, false));
     }
 
     void addTo(Router.Builder router) {
@@ -59,17 +70,28 @@ final class EventRoutes {
     }
 
     private Pending<Response> events(Request request) {
-        EventFeed feed = request.queryChoice("scope", SCOPES, false) ? ofCluster : ofNode;
-        if (ofNode.readers() + ofCluster.readers() >= MAX_READERS) {
+        Selection selection = new Selection(
+                request.queryChoice("scope", SCOPES, false), request.role().includes(Role.READ));
+        if (readers() >= MAX_READERS) {
             throw new ProblemException(Problem.unavailable(
                     "too-many-readers", "At most " + MAX_READERS + " clients may read events at one node", 10));
         }
-        return Pending.of(Response.streaming("text/event-stream", sink -> begin(feed, sink))
+        return Pending.of(Response.streaming("text/event-stream", sink -> begin(selection, sink))
                 .withHeaders(UNBUFFERED));
     }
 
-    private synchronized Runnable begin(EventFeed feed, ResponseStream.Sink sink) {
-        EventFeed.Reader reader = feed.add(sink, present(feed == ofCluster));
+    private int readers() {
+        return feeds.values().stream().mapToInt(EventFeed::readers).sum();
+    }
+
+    private boolean hasReadersOfCluster() {
+        return feeds.entrySet().stream()
+                .anyMatch(feed -> feed.getKey().isOfCluster() && feed.getValue().readers() > 0);
+    }
+
+    private synchronized Runnable begin(Selection selection, ResponseStream.Sink sink) {
+        EventFeed feed = feeds.get(selection);
+        EventFeed.Reader reader = feed.add(sink, present(selection));
         if (subscription == null) {
             lostBefore = 0;
             subscription = cluster.subscribe(this::happened);
@@ -85,7 +107,7 @@ final class EventRoutes {
 
     private synchronized void end(EventFeed feed, EventFeed.Reader reader) {
         feed.remove(reader);
-        if (subscription != null && ofNode.readers() + ofCluster.readers() == 0) {
+        if (subscription != null && readers() == 0) {
             subscription.close();
             subscription = null;
             sender.execute(peers::disconnect);
@@ -94,36 +116,43 @@ final class EventRoutes {
     }
 
     /** Returns the current state, which a new reader needs to understand the events, and recent events. */
-    private byte[] present(boolean ofAll) {
+    private byte[] present(Selection selection) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.writeBytes(EventText.now(self).initial(cluster.status()));
-        cluster.recentEvents().forEach(past -> out.writeBytes(new EventText(self, past.atMillis()).of(past.event())));
-        if (ofAll) {
+        cluster.recentEvents().stream()
+                .map(past -> new EventText(self, past.atMillis()).of(past.event()))
+                .filter(selection::allows)
+                .forEach(out::writeBytes);
+        if (selection.isOfCluster()) {
             out.writeBytes(peers.present());
         }
         return out.toByteArray();
     }
 
     private void happened(NodeEvent event) {
-        byte[] text = EventText.now(self).of(event);
-        ofNode.add(text);
-        ofCluster.add(text);
+        publish(EventText.now(self).of(event), true);
+    }
+
+    private void publish(byte[] event, boolean isOwn) {
+        feeds.forEach((selection, feed) -> {
+            if ((isOwn || selection.isOfCluster()) && selection.allows(event)) {
+                feed.add(event);
+            }
+        });
     }
 
     private void send() {
         try {
             countLost();
-            ofNode.flush();
-            ofCluster.flush();
-            if (turn % TURNS_A_SECOND == 0 && ofCluster.readers() > 0) {
-                peers.connect();
-            } else if (ofCluster.readers() == 0) {
+            feeds.values().forEach(EventFeed::flush);
+            if (!hasReadersOfCluster()) {
                 peers.disconnect();
+            } else if (turn % TURNS_A_SECOND == 0) {
+                peers.connect();
             }
             turn++;
             if (turn % (SIGN_OF_LIFE_SECONDS * TURNS_A_SECOND) == 0) {
-                ofNode.signOfLife();
-                ofCluster.signOfLife();
+                feeds.values().forEach(EventFeed::signOfLife);
             }
         } catch (RuntimeException e) {
             LOG.warn("Events could not be sent; the next ones are tried again", e);
@@ -132,9 +161,9 @@ final class EventRoutes {
 
     private synchronized void countLost() {
         if (subscription != null && subscription.lost() > lostBefore) {
-            ofNode.addLost(subscription.lost() - lostBefore);
-            ofCluster.addLost(subscription.lost() - lostBefore);
-            lostBefore = subscription.lost();
+            long lost = subscription.lost() - lostBefore;
+            feeds.values().forEach(feed -> feed.addLost(lost));
+            lostBefore += lost;
         }
     }
 }

@@ -10,6 +10,7 @@ import io.sinkron.common.CacheKeys;
 import io.sinkron.examples.json.JsonWriter;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -23,6 +24,7 @@ import java.util.function.Consumer;
 record EventText(String node, long atMillis) {
     private static final String MEMBER = "member";
     private static final String CACHE = "cache";
+    private static final byte[] CACHE_LINE = ("event: " + CACHE + "\n").getBytes(StandardCharsets.US_ASCII);
 
     /** Marks current state, as opposed to a new event. */
     private static final Consumer<JsonWriter> INITIAL = w -> w.flag("initial", true);
@@ -30,6 +32,11 @@ record EventText(String node, long atMillis) {
     /** At this moment. */
     static EventText now(String node) {
         return new EventText(node, System.currentTimeMillis());
+    }
+
+    /** Returns whether an event, of this node or another, is about a key of a cache. */
+    static boolean hasKey(byte[] event) {
+        return Arrays.mismatch(event, CACHE_LINE) == CACHE_LINE.length;
     }
 
     private byte[] event(String type, Consumer<JsonWriter> about) {

@@ -19,6 +19,11 @@ public interface PeerAccess {
         return Optional.empty();
     }
 
+    /** Returns whether {@link #authorization} gets all events, also those of caches. */
+    default boolean seesKeys() {
+        return true;
+    }
+
     /** A client that may call the other nodes. */
     default HttpClient newClient(Duration connectTimeout) {
         return HttpClient.newBuilder()

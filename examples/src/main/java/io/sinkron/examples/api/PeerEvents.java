@@ -55,6 +55,10 @@ final class PeerEvents {
             if (MemberApis.canAsk(member, cluster) && !member.id().equals(cluster.self())) {
                 live.add(member.id());
                 Stream open = streams.get(member.id());
+                if (open != null && !open.hasKeys && access.seesKeys()) {
+                    open.cancel(); // the token file has gained its first token above a monitor's
+                    open = null;
+                }
                 if (open == null || open.ended.isDone()) {
                     streams.put(member.id(), new Stream(member));
                 }
@@ -69,7 +73,7 @@ final class PeerEvents {
         });
     }
 
-    /** Returns recent events of the other nodes, without frequent ones. */
+    /** Returns recent events of the other nodes, without those of locks and caches. Every role may see them. */
     byte[] present() {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         for (Stream each : streams.values()) {
@@ -87,6 +91,7 @@ final class PeerEvents {
 
     private final class Stream implements Flow.Subscriber<String> {
         private final CompletableFuture<?> ended;
+        private final boolean hasKeys = access.seesKeys();
         private final StringBuilder event = new StringBuilder();
         private volatile Flow.Subscription lines;
         private volatile boolean isCancelled;
@@ -140,7 +145,7 @@ final class PeerEvents {
                 return;
             }
             byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-            if (!text.startsWith("event: cache\n")) {
+            if (!EventText.hasKey(bytes)) {
                 synchronized (recent) {
                     recent.add(bytes);
                     if (recent.size() > Limits.MAX_RECENT_EVENTS) {

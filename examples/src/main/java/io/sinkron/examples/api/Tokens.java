@@ -4,6 +4,7 @@ import io.sinkron.common.Limits;
 import io.sinkron.examples.http.Problem;
 import io.sinkron.examples.http.ProblemException;
 import io.sinkron.examples.http.Request;
+import io.sinkron.examples.http.Role;
 import io.sinkron.examples.http.Router;
 import io.sinkron.examples.json.JsonException;
 import java.io.IOException;
@@ -14,8 +15,9 @@ import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -35,13 +37,6 @@ import org.slf4j.LoggerFactory;
  * <p>A session belongs to the token that opened it. Its id ends with a code that only the token gives, so every node can check it without a table. Thread-safe.
  */
 public final class Tokens implements Router.Guard {
-    /** The role of a token. Each role includes the rights of the roles before it. */
-    private enum Role {
-        READ,
-        WRITE,
-        ADMIN
-    }
-
     private static final Logger LOG = LoggerFactory.getLogger(Tokens.class);
     private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final String BEARER = "bearer ";
@@ -51,6 +46,26 @@ public final class Tokens implements Router.Guard {
 
     /** Routes that need no token: health checks and the dashboard's files. */
     private static final Set<String> OPEN = Set.of("GET /health/live", "GET /health/ready", "GET /");
+
+    /** Routes that show a monitor no message, and no key or value of a cache. Any other GET needs a higher role. */
+    private static final Set<String> MONITORING = Set.of(
+            "GET /cluster",
+            "GET /cluster/settings",
+            "GET /ring",
+            "GET /findings",
+            "GET /metrics",
+            "GET /events",
+            "GET /openapi.yaml",
+            "GET /sessions",
+            "GET /sessions/{session}",
+            "GET /locks",
+            "GET /locks/{name}",
+            "GET /locks-graph",
+            "GET /ticks",
+            "GET /queues",
+            "GET /queues/{queue}",
+            "GET /caches",
+            "GET /caches/{cache}");
 
     private static final Set<String> ADMINISTRATION = Set.of(
             "DELETE /locks/{name}",
@@ -88,23 +103,17 @@ public final class Tokens implements Router.Guard {
     }
 
     private static List<Token> parse(Path file) throws IOException {
-        List<Token> tokens = new ArrayList<>();
+        Map<String, Token> tokens = new LinkedHashMap<>(); // the last line of a token counts
         for (TokenLine line : TokenLine.read(file)) {
-            Role role = line.rest().size() == 1 ? role(line.rest().get(0)) : null;
-            if (role == null) {
-                throw new IOException(line.place() + " is not TOKEN ROLE; the role is read, write or admin");
-            }
+            Role role = Role.named(String.join(" ", line.rest()))
+                    .orElseThrow(() -> new IOException(
+                            line.place() + " is not TOKEN ROLE; the role is monitor, read, write or admin"));
             // Clients of 0.1.0 send a token with its quotes, and its nodes make the codes of sessions from that.
             for (String accepted : new TreeSet<>(List.of(line.token(), line.asWritten()))) {
-                tokens.add(new Token(line.asWritten(), hash(accepted), role));
+                tokens.put(accepted, new Token(line.asWritten(), hash(accepted), role));
             }
         }
-        return List.copyOf(tokens);
-    }
-
-    private static Role role(String word) {
-        return Map.of("read", Role.READ, "write", Role.WRITE, "admin", Role.ADMIN)
-                .get(word.toLowerCase(Locale.ROOT));
+        return List.copyOf(tokens.values());
     }
 
     private static byte[] hash(String text) {
@@ -138,9 +147,22 @@ public final class Tokens implements Router.Guard {
         return tokens;
     }
 
-    /** The value of {@code Authorization} by which this node reads at the others, which have the same tokens. */
+    /**
+     * Returns the value of {@code Authorization} by which this node reads the events of the others, which have the same
+     * tokens. It is the weakest token that sees all events, or a monitor's if the file has no other.
+     */
     public Optional<String> ownAuthorization() {
-        return current().stream().min((a, b) -> a.role().compareTo(b.role())).map(token -> "Bearer " + token.text());
+        List<Token> known = current();
+        return known.stream()
+                .filter(token -> token.role().includes(Role.READ))
+                .min(Comparator.comparing(Token::role))
+                .or(() -> known.stream().findFirst())
+                .map(token -> "Bearer " + token.text());
+    }
+
+    /** Returns whether any token has the rights of a role. */
+    public boolean anyIncludes(Role role) {
+        return current().stream().anyMatch(token -> token.role().includes(role));
     }
 
     @Override
@@ -152,21 +174,26 @@ public final class Tokens implements Router.Guard {
                 .filter(value -> value.toLowerCase(Locale.ROOT).startsWith(BEARER))
                 .flatMap(value -> find(value.substring(BEARER.length()).strip()))
                 .orElseThrow(Tokens::unauthorized);
-        Role needed = ADMINISTRATION.contains(route) ? Role.ADMIN : route.startsWith("GET ") ? Role.READ : Role.WRITE;
-        if (token.role().compareTo(needed) < 0) {
-            throw forbidden(
-                    "This needs a token with the role " + word(needed) + ", and the token's is " + word(token.role()));
+        Role needed = neededFor(route);
+        if (!token.role().includes(needed)) {
+            throw forbidden("This needs a token with the role " + needed.word() + ", and the token's is "
+                    + token.role().word());
         }
-        if (needed != Role.READ && token.role() != Role.ADMIN) {
+        if (needed.includes(Role.WRITE) && token.role() != Role.ADMIN) {
             session(request).filter(id -> !isOf(token, id)).ifPresent(foreign -> {
                 throw forbidden("The session was opened with another token");
             });
         }
-        return request.withSessionIds(() -> newSession(token));
+        return request.withRole(token.role()).withSessionIds(() -> newSession(token));
     }
 
-    private static String word(Role role) {
-        return role.name().toLowerCase(Locale.ROOT);
+    private static Role neededFor(String route) {
+        if (MONITORING.contains(route)) {
+            return Role.MONITOR;
+        } else if (ADMINISTRATION.contains(route)) {
+            return Role.ADMIN;
+        }
+        return route.startsWith("GET ") ? Role.READ : Role.WRITE;
     }
 
     /** Compares with every token, in a time that doesn't depend on what they have in common. */

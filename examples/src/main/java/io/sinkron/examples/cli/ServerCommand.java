@@ -161,8 +161,8 @@ final class ServerCommand implements Callable<Integer> {
     @Option(
             names = "--token-file",
             paramLabel = "FILE",
-            description = "Tokens of the HTTP API, in lines TOKEN ROLE; the role is read, write or admin. Read again"
-                    + " when it changes. Default: no token is needed.")
+            description = "Tokens of the HTTP API, in lines TOKEN ROLE; the role is monitor, read, write or admin."
+                    + " Read again when it changes. Default: no token is needed.")
     private Path tokenFile;
 
     @Option(

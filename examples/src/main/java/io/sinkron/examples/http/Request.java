@@ -25,6 +25,7 @@ public final class Request {
     private final Function<String, String> headers;
     private final byte[] body;
     private final Supplier<String> sessionIds;
+    private final Role role;
 
     private Request(
             String method,
@@ -35,7 +36,8 @@ public final class Request {
             Map<String, String> rawParts,
             Function<String, String> headers,
             byte[] body,
-            Supplier<String> sessionIds) {
+            Supplier<String> sessionIds,
+            Role role) {
         this.method = method;
         this.authority = authority;
         this.target = target;
@@ -45,6 +47,7 @@ public final class Request {
         this.headers = headers;
         this.body = body;
         this.sessionIds = sessionIds;
+        this.role = role;
     }
 
     /**
@@ -76,7 +79,7 @@ public final class Request {
         int mark = relative.indexOf('?');
         String path = mark < 0 ? relative : relative.substring(0, mark);
         Map<String, String> query = mark < 0 ? Map.of() : query(relative.substring(mark + 1));
-        return new Request(method, authority, relative, path, query, Map.of(), headers, body, null);
+        return new Request(method, authority, relative, path, query, Map.of(), headers, body, null, Role.ADMIN);
     }
 
     private static Map<String, String> query(String raw) {
@@ -92,12 +95,22 @@ public final class Request {
 
     /** The same with the parts of its path that its route names. */
     Request withParts(Map<String, String> parts) {
-        return new Request(method, authority, target, rawPath, rawQuery, parts, headers, body, sessionIds);
+        return new Request(method, authority, target, rawPath, rawQuery, parts, headers, body, sessionIds, role);
     }
 
     /** Returns a copy that takes the ids of new sessions from the given source. */
     public Request withSessionIds(Supplier<String> ids) {
-        return new Request(method, authority, target, rawPath, rawQuery, rawParts, headers, body, ids);
+        return new Request(method, authority, target, rawPath, rawQuery, rawParts, headers, body, ids, role);
+    }
+
+    /** Returns a copy whose caller has the given role. */
+    public Request withRole(Role admitted) {
+        return new Request(method, authority, target, rawPath, rawQuery, rawParts, headers, body, sessionIds, admitted);
+    }
+
+    /** Returns the caller's role. It is {@code ADMIN} where no token is needed. */
+    public Role role() {
+        return role;
     }
 
     /** An id for a session that the client opens, if it may not be any one. */

@@ -2,6 +2,7 @@ package io.sinkron.examples.server;
 
 import io.sinkron.examples.api.PeerAccess;
 import io.sinkron.examples.api.Tokens;
+import io.sinkron.examples.http.Role;
 import io.sinkron.examples.http.Router;
 import io.sinkron.pem.Pem;
 import io.sinkron.transport.netty.Tls;
@@ -94,6 +95,11 @@ public record Security(Optional<TlsOptions> tls, Optional<Path> tokenFile) {
         @Override
         public Optional<String> authorization() {
             return tokens.flatMap(Tokens::ownAuthorization);
+        }
+
+        @Override
+        public boolean seesKeys() {
+            return tokens.map(known -> known.anyIncludes(Role.READ)).orElse(true);
         }
 
         @Override

@@ -14,6 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class TokenLineTest {
@@ -49,6 +50,18 @@ class TokenLineTest {
         assertEquals(200, status(tokens, "se#cret", "POST /sessions"));
         assertEquals(403, status(tokens, "se#cret", "POST /cluster/leader"));
         assertEquals(401, status(tokens, "se", "GET /cluster"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "a admin;m monitor;r read;w write, r",
+        "m MONITOR;a admin, a",
+        "r read;w write;r monitor, w",
+        "m monitor, m"
+    })
+    void aServerReadsEventsWithItsWeakestTokenAboveMonitor(String lines, String token) throws IOException {
+        Tokens tokens = Tokens.read(file(lines.replace(';', '\n')));
+        assertEquals("Bearer " + token, tokens.ownAuthorization().orElseThrow());
     }
 
     @Test
