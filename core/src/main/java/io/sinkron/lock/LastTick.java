@@ -9,7 +9,10 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param name the name of the job and of its lock
  * @param tick the tick
- * @param beganMillis when the job's lock was granted, or when a job that runs until done returned, in cluster time: milliseconds since 1970
+ * @param beganMillis when the tick was recorded, in cluster time: milliseconds since 1970. For {@code runOnce} that is
+ *     when the job got its lock, so it is no proof of success. For a job that runs until done it is the <em>end</em> of
+ *     the run, despite the name. The first run of {@link LockOperations#scheduleUntilDone} also records the millisecond
+ *     before its tick, when it begins
  */
 @NullMarked
 public record LastTick(String name, long tick, long beganMillis) {}

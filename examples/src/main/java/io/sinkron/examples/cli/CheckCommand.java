@@ -32,23 +32,33 @@ final class CheckCommand implements Callable<Integer> {
     public Integer call() {
         JsonNode answer = client.client().call("GET", "/findings?scope=cluster", null);
         for (JsonNode finding : answer.path("findings")) {
-            print(finding.path("severity").asText().toUpperCase(Locale.ROOT) + " "
-                    + finding.path("code").asText() + " at " + names(finding.path("nodes")) + ": "
-                    + finding.path("message").asText() + ". "
-                    + finding.path("action").asText());
+            print(line(finding));
         }
         if (answer.path("findings").isEmpty()) {
             print("No findings at " + names(answer.path("asked")) + ".");
         }
         if (!answer.path("not_asked").isEmpty()) {
-            print("Not asked (down, without an HTTP API that this node can reach, or of a release before 0.3.0): "
-                    + names(answer.path("not_asked")) + ".");
+            print(notAsked(answer));
         }
         return switch (answer.path("status").asText()) {
             case "well" -> 0;
             case "warning" -> WARNINGS;
             default -> WORSE;
         };
+    }
+
+    /** Returns a finding with its nodes and its advice. */
+    static String line(JsonNode finding) {
+        return finding.path("severity").asText().toUpperCase(Locale.ROOT) + " "
+                + finding.path("code").asText() + " at " + names(finding.path("nodes")) + ": "
+                + finding.path("message").asText() + ". "
+                + finding.path("action").asText();
+    }
+
+    /** Returns a sentence that names the members whose findings an answer lacks. */
+    static String notAsked(JsonNode answer) {
+        return "Not asked (down, without an HTTP API that this node can reach, or of a release before 0.3.0): "
+                + names(answer.path("not_asked")) + ".";
     }
 
     /** A name that a user chose must neither begin a line of its own nor steer the terminal. */

@@ -13,7 +13,7 @@ final class LockAdminCommands {
     private LockAdminCommands() {}
 
     /** Returns how people know a holder: by its label, or else by its owner's name. */
-    private static String who(JsonNode holder) {
+    static String who(JsonNode holder) {
         return holder.path("label").asText(holder.path("owner").asText());
     }
 

@@ -8,6 +8,7 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The commands that list and delete the last ticks of the jobs of {@code runOnce}. */
@@ -18,7 +19,7 @@ final class TickCommands {
     /** {@code lock ticks [PREFIX]}. */
     @Command(
             name = "ticks",
-            description = "Prints the last tick of each scheduled job, when it began, and the job's name.")
+            description = "Prints the last tick of each scheduled job, when it was recorded, and the job's name.")
     static final class Show implements Callable<Integer> {
         private final Streams streams;
 
@@ -28,6 +29,11 @@ final class TickCommands {
         @Parameters(index = "0", arity = "0..1", paramLabel = "PREFIX", description = "How the names begin.")
         private String prefix = "";
 
+        @Option(
+                names = "--details",
+                description = "Prints a table for people, with who runs each job and the members' findings about it.")
+        private boolean hasDetails;
+
         Show(Streams streams) {
             this.streams = streams;
         }
@@ -35,6 +41,11 @@ final class TickCommands {
         @Override
         public Integer call() {
             ApiClient api = client.client();
+            if (hasDetails) {
+                new JobReport(api, prefix).print(streams.out());
+                return 0;
+            }
+            // Scripts read these lines, and take all that follows the second tab for the name.
             String after = "";
             do {
                 JsonNode page = api.call("GET", "/ticks?prefix=" + query(prefix) + "&after=" + query(after), null);
