@@ -25,6 +25,14 @@ let gapMillis = 0;
 /** The time by the server's clock, which has stamped the events. */
 export const serverNow = () => Date.now() + gapMillis;
 
+/** Notes the token's role from an answer of GET /cluster. The style sheet hides the elements whose data-needs is a higher one. */
+export function noteRole(status) {
+  document.documentElement.dataset.role = status.token_role ?? 'admin';
+}
+
+/** Whether the token may see messages, and the keys and values of caches. */
+export const mayRead = () => document.documentElement.dataset.role !== 'monitor';
+
 let askForToken = async () => null;
 
 /** Sets what asks the user for a token; it returns null if he gives none. */

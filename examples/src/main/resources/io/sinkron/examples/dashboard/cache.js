@@ -1,6 +1,6 @@
 // The size of each cache, and which node has a copy of which key in what state (MESI).
 
-import { get, post, remove, segment } from './api.js';
+import { get, post, remove, segment, noteRole, mayRead } from './api.js';
 import { h, show, number, count, shortened } from './dom.js';
 import { cacheTable, entryForm, keyText, openEntry } from './entries.js';
 
@@ -47,7 +47,7 @@ function rates(stats) {
 function headline(caches) {
   const entries = caches.reduce((sum, cache) => sum + cache.entries, 0);
   return [h('h1', {}, caches.length ? `${count(entries, 'entry', 'entries')} in ${count(caches.length, 'cache')}` : 'No caches are listed'),
-    h('p', { class: 'faint' }, 'The sizes are those of main memory, at its last count.')];
+    h('p', { class: 'faint' }, 'The sizes are those of main memory, at its last count.', !mayRead() && ' Keys and values need a token with the role read.')];
 }
 
 /** A node counts only its own reads, so the hits of an application's clients are missing here. */
@@ -75,6 +75,10 @@ async function refresh() {
   isAsking = true;
   try {
     const status = await get('cluster');
+    noteRole(status);
+    show(box.querySelector('.stored'), cacheTable(frame, status.state.caches ?? [], finder));
+    show(box.querySelector('.headline'), headline(status.state.caches ?? []));
+    if (!mayRead()) return;
     const all = status.client ? [...status.members, { id: status.node, live: true }] : status.members;
     const nodes = all.map(node => node.id);
     // A member that is embedded in an application has no HTTP API. Its states are known only for keys that the user names.
@@ -86,8 +90,6 @@ async function refresh() {
     const own = answers[nodes.indexOf(status.node)];
     show(box.querySelector('.tiles'), rates(own.stats));
     show(box.querySelector('.scope'), scope(status, own));
-    show(box.querySelector('.stored'), cacheTable(frame, status.state.caches ?? [], finder));
-    show(box.querySelector('.headline'), headline(status.state.caches ?? []));
     const shown = rows(nodes, answers, asked.filter(Boolean));
     show(box.querySelector('.grid thead'), h('tr', {}, h('th', {}, 'Key'), nodes.map(node => h('th', { class: 'mesi' }, node))));
     show(box.querySelector('.grid tbody'), shown.map(row => h('tr', { 'data-key': row.id },
@@ -114,7 +116,7 @@ function choose(key) {
 
 function form() {
   const key = h('input', { name: 'key', placeholder: 'Key', 'aria-label': 'Key in the unnamed cache', required: true, maxlength: 512 });
-  const value = h('input', { name: 'value', placeholder: 'Value', 'aria-label': 'Value' });
+  const value = h('input', { name: 'value', 'data-needs': 'write', placeholder: 'Value', 'aria-label': 'Value' });
   const at = h('select', { 'aria-label': 'Node that reads or writes' });
   const path = () => `cache/${segment(key.value)}?at=${segment(at.value)}`;
   const run = (action, done) => {
@@ -125,8 +127,8 @@ function form() {
   return h('form', { class: 'inline', onsubmit: event => { event.preventDefault(); run(() => get(path()), answer => `${at.value} read ${answer.value ?? '(bytes)'}, ${answer.hit ? 'from its own copy' : 'from elsewhere'}`); } },
     key, value, h('label', {}, 'at ', at),
     h('button', { type: 'submit' }, 'Get'),
-    h('button', { type: 'button', onclick: () => run(() => post(path(), { value: value.value }), answer => `${at.value} wrote version ${answer.version}`) }, 'Put'),
-    h('button', { type: 'button', class: 'danger', onclick: () => run(() => remove(path()), answer => answer.deleted ? 'Removed from the unnamed cache' : 'The unnamed cache has no such key') }, 'Remove'));
+    h('button', { type: 'button', 'data-needs': 'write', onclick: () => run(() => post(path(), { value: value.value }), answer => `${at.value} wrote version ${answer.version}`) }, 'Put'),
+    h('button', { type: 'button', class: 'danger', 'data-needs': 'write', onclick: () => run(() => remove(path()), answer => answer.deleted ? 'Removed from the unnamed cache' : 'The unnamed cache has no such key') }, 'Remove'));
 }
 
 export default {
@@ -140,15 +142,15 @@ export default {
     box = h('div', { class: 'page' },
       h('section', { class: 'headline' }),
       h('section', { class: 'parts' }, h('div', { class: 'stored' }), finder),
-      h('section', { class: 'parts' }, h('div', { class: 'scope' }), h('div', { class: 'tiles' })),
-      h('section', { class: 'parts' },
+      h('section', { class: 'parts', 'data-needs': 'read' }, h('div', { class: 'scope' }), h('div', { class: 'tiles' })),
+      h('section', { class: 'parts', 'data-needs': 'read' },
         h('div', {}, h('h2', {}, 'Copies at the servers'), h('p', { class: 'faint' }, "The copies at an application's clients are not listed.")),
         h('div', {},
           h('div', { class: 'scroll' }, h('table', { class: 'grid' }, h('thead'), h('tbody'))),
           h('p', { class: 'empty faint', hidden: true }, 'No server has a copy of an entry.'),
           h('div', { class: 'buttons' }, h('button', { class: 'small first', onclick: () => { after = ''; refresh(); } }, 'First'), h('button', { class: 'small next' }, 'Next'))),
         h('dl', { class: 'legend' }, Object.entries(STATES).map(([letter, [name, meaning]]) => h('div', {}, h('span', { class: `state ${letter}` }, letter), ` ${name}: ${meaning}`)))),
-      h('section', { class: 'parts' },
+      h('section', { class: 'parts', 'data-needs': 'read' },
         h('div', {}, h('h2', {}, 'The unnamed cache'), h('p', { class: 'faint' }, 'HTTP callers use this cache. These buttons reach no other one.')),
         form()));
     main.append(box);

@@ -180,7 +180,7 @@ async function refresh() {
       h('td', { class: 'number' }, node ? number(Math.max(0, most - node.applied_index)) : ''),
       h('td', {}, state?.budget_bytes ? [meter(state.bytes, state.budget_bytes), ` ${bytes(state.bytes)} of ${bytes(state.budget_bytes)}`] : ''),
       h('td', { class: 'faint' }, member.address),
-      h('td', {}, member.live && member.voter && member.role !== 'leader' && h('button', { class: 'small', onclick: () => lead(member.id) }, 'Let it lead')));
+      h('td', {}, member.live && member.voter && member.role !== 'leader' && h('button', { class: 'small', 'data-needs': 'admin', onclick: () => lead(member.id) }, 'Let it lead')));
   }));
 }
 

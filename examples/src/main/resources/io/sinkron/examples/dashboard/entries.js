@@ -1,6 +1,6 @@
 // The named caches of the applications: their sizes, one entry at a time, and the removal of either.
 
-import { get, remove, segment } from './api.js';
+import { get, remove, segment, mayRead } from './api.js';
 import { h, bytes, number, count, shortened } from './dom.js';
 
 /** A browser resolves the segments . and .., so a request with such a name would reach another route. */
@@ -44,7 +44,7 @@ export async function openEntry(frame, cache, asked) {
       h('dt', {}, 'Expires'), h('dd', {}, entry.expires_at_ms ? new Date(entry.expires_at_ms).toLocaleString() : 'never')),
     h('h3', {}, entry.value_base64 ? 'Value, as base64' : 'Value'),
     h('pre', {}, entry.value_base64 ?? entry.value.trimEnd()),
-    h('div', { class: 'buttons' }, h('button', { class: 'danger', onclick: take }, 'Remove')));
+    h('div', { class: 'buttons' }, h('button', { class: 'danger', 'data-needs': 'admin', onclick: take }, 'Remove')));
 }
 
 async function empty(frame, cache) {
@@ -58,7 +58,7 @@ async function empty(frame, cache) {
 export function entryForm(frame) {
   const cache = h('input', { name: 'cache', placeholder: 'Cache', 'aria-label': 'Name of the cache', required: true, maxlength: 64 });
   const key = h('input', { name: 'entry', placeholder: 'Key', 'aria-label': 'Key of the entry', required: true, maxlength: 512 });
-  return h('form', { class: 'inline', onsubmit: event => { event.preventDefault(); openEntry(frame, cache.value, { key: key.value }); } },
+  return h('form', { class: 'inline', 'data-needs': 'read', onsubmit: event => { event.preventDefault(); openEntry(frame, cache.value, { key: key.value }); } },
     cache, key, h('button', { type: 'submit' }, 'Show entry'));
 }
 
@@ -72,8 +72,8 @@ export function cacheTable(frame, caches, form) {
   return caches.length > 0 && h('div', { class: 'scroll' }, h('table', {},
     h('thead', {}, h('tr', {}, h('th', {}, 'Cache'), ['Entries', 'Size', 'Bound', 'Loaded', 'Evictions'].map(name => h('th', { class: 'number' }, name)), h('th'))),
     h('tbody', {}, caches.map(cache => h('tr', { 'data-key': `/${cache.name}` },
-      h('td', { class: 'text' }, cache.name ? h('button', { class: 'link', title: cache.name, onclick: () => choose(cache.name) }, shortened(cache.name, 40)) : 'The unnamed cache'),
+      h('td', { class: 'text' }, cache.name && mayRead() ? h('button', { class: 'link', title: cache.name, onclick: () => choose(cache.name) }, shortened(cache.name, 40)) : shortened(cache.name, 40) || 'The unnamed cache'),
       figure(number(cache.entries)), figure(bytes(cache.bytes)), figure(cache.max_stored_bytes ? bytes(cache.max_stored_bytes) : 'none'),
       figure(`${bytes(cache.loaded_bytes)}${cache.keeps_loaded ? ', kept' : ''}`), figure(number(cache.evictions)),
-      h('td', { class: 'number' }, cache.name !== '' && h('button', { class: 'small danger', onclick: () => empty(frame, cache) }, 'Empty')))))));
+      h('td', { class: 'number' }, cache.name !== '' && h('button', { class: 'small danger', 'data-needs': 'admin', onclick: () => empty(frame, cache) }, 'Empty')))))));
 }

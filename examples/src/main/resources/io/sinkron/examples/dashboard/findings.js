@@ -3,7 +3,7 @@
 import { h, count, shortened } from './dom.js';
 
 /** "a", "a and b", "a, b and c". */
-const listed = words => words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
+export const listed = words => words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
 const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** A finding for data that this page could not read. */
@@ -30,7 +30,7 @@ function title(status, report, findings) {
   return length === 1 ? `The cluster's one node is ${state}` : `${length === 2 ? 'Both' : `All ${length}`} nodes are ${state}`;
 }
 
-const card = finding => h('li', { class: `card finding ${finding.severity}`, 'data-key': `${finding.code} ${finding.subject}` },
+export const card = finding => h('li', { class: `card finding ${finding.severity}`, 'data-key': `${finding.code} ${finding.subject}` },
   h('p', { class: 'faint' }, h('b', { class: finding.severity }, capital(finding.severity)), ' ', h('code', {}, finding.code),
     ` · ${listed(finding.services)}`, finding.nodes.length > 0 && ` · at ${listed(finding.nodes)}`),
   h('p', {}, `${capital(finding.message)}.`),

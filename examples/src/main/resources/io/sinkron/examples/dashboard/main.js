@@ -1,15 +1,16 @@
 // The frame around the pages: navigation, status, token, theme, details and notices.
 
-import { get, onStream, onUnauthorized, exists, stream, listen } from './api.js';
+import { get, onStream, onUnauthorized, exists, stream, listen, noteRole } from './api.js';
 import { h, show, count, shortened } from './dom.js';
 import { brief } from './findings.js';
 import waits from './waits.js';
 import cluster from './cluster.js';
 import queues from './queues.js';
 import cache from './cache.js';
+import jobs from './jobs.js';
 import faults from './faults.js';
 
-const pages = [waits, cluster, queues, cache];
+const pages = [waits, cluster, queues, cache, jobs];
 const main = document.getElementById('page');
 const details = document.getElementById('details');
 const dialog = document.getElementById('dialog');
@@ -22,6 +23,7 @@ let streamState = 'lost';
 
 /** What pages may use of the frame. */
 const frame = {
+  refresh,
   /** Opens the panel at the side. */
   details(title, ...content) {
     details.hidden = false;
@@ -113,12 +115,14 @@ async function refreshStatus() {
 }
 
 function showStatus(status, report) {
+  noteRole(status);
   const live = status.members.filter(member => member.live).length;
   show(statusBox,
     h('span', { class: `dot ${{ well: 'good', warning: 'warn' }[report.status] ?? 'bad'}` }),
     report.findings.length > 0 && h('a', { href: '#cluster' }, h('strong', {}, brief(report.findings))),
     status.leader ? h('span', { class: report.findings.length ? 'wide' : '' }, `${live} of ${count(status.members.length, 'member')} live`) : h('span', { class: 'wide' }, 'no leader'),
     status.leader && h('span', { class: 'wide' }, `leader ${shortened(status.leader, 16)}`),
+    status.token_role && status.token_role !== 'admin' && h('span', { class: 'wide faint', title: 'The pages hide what this role may not see or do' }, `role ${status.token_role}`),
     h('span', { class: 'wide faint' }, `asked ${shortened(status.node, 16)}${streamState === 'live' ? '' : ', no events'}`));
 }
 

@@ -55,7 +55,7 @@ function line(message, isSelectable) {
   const text = message.body ?? `${message.body_base64.length} characters of base64`;
   const reason = message.headers['sinkron-dead-reason'];
   return h('details', { class: 'message' },
-    h('summary', {}, isSelectable && h('input', { type: 'checkbox', value: message.id, 'aria-label': `Select ${shortened(text, 40)}` }), h('code', {}, shortened(text, 60)),
+    h('summary', {}, isSelectable && h('input', { type: 'checkbox', 'data-needs': 'write', value: message.id, 'aria-label': `Select ${shortened(text, 40)}` }), h('code', {}, shortened(text, 60)),
       reason && h('span', { class: 'reason' }, shortened(reason, 120))),
     h('dl', {}, h('dt', {}, 'Id'), h('dd', {}, h('code', {}, message.id)), h('dt', {}, 'Deliveries'), h('dd', {}, message.deliveries), h('dt', {}, 'Priority'), h('dd', {}, message.priority),
       message.group && [h('dt', {}, 'Group'), h('dd', {}, message.group)],
@@ -74,7 +74,7 @@ export function openMessages(frame, name, view) {
   const about = h('p', { class: 'about faint' });
   const list = h('div', { oninput: showActions });
   const pages = h('div');
-  const actions = h('div', { class: 'actions' });
+  const actions = h('div', { class: 'actions', 'data-needs': 'write' });
   let queue;
   let messages = [];
   /** Where each page up to the present one begins. */

@@ -1,6 +1,6 @@
 // How messages flow through each queue.
 
-import { get, post, remove, segment, queuePath } from './api.js';
+import { get, post, remove, segment, queuePath, mayRead } from './api.js';
 import { h, s, show, duration, number, count, shortened, pager } from './dom.js';
 import { charts, record, isDue, perSecond } from './charts.js';
 import { openMessages } from './messages.js';
@@ -60,11 +60,14 @@ const narrow = matchMedia('(max-width: 720px)');
 
 function flow(queue, { enqueued = 0, acked = 0, dead = 0 }) {
   const at = narrow.matches ? NARROW : WIDE;
-  const stage = (x, y, title, view) => s('g', {
-    class: `stage ${view}${queue[view] ? '' : ' none'}`, transform: `translate(${x} ${y})`, tabindex: 0, role: 'button', 'aria-label': `${title} ${queue[view]}`,
+  const opener = view => ({
+    tabindex: 0, role: 'button',
     onclick: () => openMessages(frame, queue.queue, view), onkeydown: event => (event.key === 'Enter' || event.key === ' ') && (event.preventDefault(), openMessages(frame, queue.queue, view)),
+  });
+  const stage = (x, y, title, view) => s('g', {
+    class: `stage ${view}${queue[view] ? '' : ' none'}`, transform: `translate(${x} ${y})`, 'aria-label': `${title} ${queue[view]}`, ...mayRead() && opener(view),
   },
-    s('title', {}, view === 'dead' ? 'Died since the queue was created. Show the dead letters' : 'Show these messages'),
+    mayRead() && s('title', {}, view === 'dead' ? 'Died since the queue was created. Show the dead letters' : 'Show these messages'),
     s('rect', { width: at.box, height: 46, rx: 8 }), s('text', { x: at.box / 2, y: 18, 'text-anchor': 'middle', class: 'name' }, title),
     s('text', { x: at.box / 2, y: 37, 'text-anchor': 'middle', class: 'value' }, number(queue[view])));
   const line = (x1, y1, x2, y2, value, kind, labelY = -7) => [
@@ -112,13 +115,13 @@ function card(queue) {
     role(queue),
     flow(queue, samples.at(-1)),
     charts(samples),
-    h('div', { class: 'buttons left' },
+    h('div', { class: 'buttons left', 'data-needs': 'read' },
       h('button', { class: 'small', onclick: () => openMessages(frame, queue.queue, 'ready') }, 'Messages'),
-      h('button', { class: 'small', onclick: () => send(queue) }, 'Send a message'),
+      h('button', { class: 'small', 'data-needs': 'write', onclick: () => send(queue) }, 'Send a message'),
       queue.paused
-        ? h('button', { class: 'small', onclick: () => call('resume', 'The queue is resumed') }, 'Resume')
-        : h('button', { class: 'small', onclick: () => call('pause', 'The queue is paused') }, 'Pause'),
-      h('button', { class: 'small danger', onclick: () => purge(queue) }, 'Purge')));
+        ? h('button', { class: 'small', 'data-needs': 'write', onclick: () => call('resume', 'The queue is resumed') }, 'Resume')
+        : h('button', { class: 'small', 'data-needs': 'write', onclick: () => call('pause', 'The queue is paused') }, 'Pause'),
+      h('button', { class: 'small danger', 'data-needs': 'write', onclick: () => purge(queue) }, 'Purge')));
 }
 
 async function purge(queue) {

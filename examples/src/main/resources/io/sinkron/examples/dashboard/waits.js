@@ -131,7 +131,7 @@ async function describe(node) {
       session && [h('dt', {}, 'Time to live'), h('dd', {}, duration(session.ttl_ms))]),
     h('h3', {}, 'Holds'), mine(session?.holds).length
       ? h('ul', { class: 'plain' }, mine(session.holds).map(hold => h('li', {}, h('code', {}, hold.lock), ` ${hold.mode}, token `, h('code', {}, hold.token),
-        h('button', { class: 'small danger', onclick: () => forceRelease(hold.lock) }, 'Force release'))))
+        h('button', { class: 'small danger', 'data-needs': 'admin', onclick: () => forceRelease(hold.lock) }, 'Force release'))))
       : h('p', { class: 'faint' }, 'Nothing'),
     h('h3', {}, 'Waits for'), mine(session?.waits).length
       ? h('ul', { class: 'plain' }, mine(session.waits).map(wait => h('li', {}, h('code', {}, wait.lock), ` ${wait.mode}, place ${wait.position}`)))
@@ -142,7 +142,7 @@ function lockDetails(lock) {
   return [
     h('h3', {}, lock.holders.length ? 'Held by' : 'Free'),
     h('ul', { class: 'plain' }, lock.holders.map(holder => h('li', {}, h('b', {}, label(holder)), ` ${holder.mode}, token `, h('code', {}, holder.token), holder.holds > 1 && `, ${holder.holds} times`, nodeOf(holder) && `, at ${nodeOf(holder)}`))),
-    lock.holders.length > 0 && h('button', { class: 'danger', onclick: () => forceRelease(lock.lock) }, 'Force release'),
+    lock.holders.length > 0 && h('button', { class: 'danger', 'data-needs': 'admin', onclick: () => forceRelease(lock.lock) }, 'Force release'),
     h('h3', {}, `${count(lock.waiters.length, 'waiter')}`),
     h('ol', {}, lock.waiters.slice(0, 100).map(waiter => h('li', {}, h('b', {}, label(waiter)), ` ${waiter.mode}, ${duration(waiter.waited_ms)}`))),
     lock.waiters.length > 100 && h('p', { class: 'faint' }, `and ${number(lock.waiters.length - 100)} more`),

@@ -15,7 +15,9 @@ import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.EmbeddedCluster;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.LocalRedis;
+import io.sinkron.examples.testkit.SampleJobs;
 import io.sinkron.examples.testkit.Specification;
+import io.sinkron.examples.testkit.TokenServers;
 import io.sinkron.transport.netty.NettyTransport;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -349,6 +351,9 @@ class DashboardTest {
         assertReadable();
         go("cluster", ".contents", "The state takes");
         assertReadable();
+        nodes.library().locks().runOnce(name, 1, lock -> {});
+        go("jobs", ".jobs", "<u>" + width);
+        assertReadable();
         go("cache", "tbody", "<u>" + width);
         assertReadable();
         go("queues/" + path, ".queue h2", "<u>");
@@ -471,10 +476,97 @@ class DashboardTest {
         picture("many-queues", WIDE);
     }
 
+    @Test
+    void theJobsPageJoinsTicksHoldersAndFindings() throws Exception {
+        String export = "[data-key='shop/export']";
+        try (LocalNodes own = LocalNodes.start(3, new Specification());
+                SampleJobs jobs = new SampleJobs(own.library(1))) {
+            for (int width : List.of(NARROW, WIDE)) {
+                browser.open(own.node(0).url() + "/?theme=light#jobs", width);
+                browser.awaitText("h1", "1 of 4 scheduled jobs has findings");
+                assertReadable();
+                picture("jobs", width);
+            }
+            assertEquals(
+                    List.of("shop/reminders", "none", "", "not running", "job-lost-lock"),
+                    browser.texts(".jobs tr:first-child td"));
+            assertEquals(List.of("7"), browser.texts("[data-key='shop/counted'] td:nth-child(2)"));
+            browser.awaitText(export + " small", Long.toString(SampleJobs.TICK));
+            browser.awaitText(export, "shop-2");
+            browser.awaitText(".finding", "at n2");
+            browser.awaitText(".headline", "no proof of success");
+
+            // Other locks fill the first page of locks, and other jobs the first page of the table.
+            for (int i = 0; i < 200; i++) {
+                own.library().locks().lock("account/" + i, Duration.ofSeconds(30));
+            }
+            for (int i = 0; i < 30; i++) {
+                own.library().locks().runOnce("report/" + i, i, lock -> {});
+            }
+            browser.awaitText(".pager", "1 to 25 of 34");
+            browser.click(".pager button", "Next");
+            browser.awaitText(export, "shop-2");
+            jobs.finish();
+            browser.awaitText(export, "not running");
+            browser.evaluate("Object.assign(all('main input')[0], {value: 'report/'}).dispatchEvent(new Event('input'))");
+            Browser.await("the search", () -> browser.texts("h1").equals(List.of("30 scheduled jobs")));
+            noScriptHasFailed();
+            open("waits", WIDE, "h1", "");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "monitor,''",
+        "read,Messages;Show entry;Get",
+        "write,Messages;Send a message;Pause;Purge;Show entry;Get;Put;Remove",
+        "admin,Force release;Let it lead;Messages;Send a message;Pause;Purge;Empty;Show entry;Get;Put;Remove"
+    })
+    void thePagesOfferOnlyWhatTheRoleAllows(String role, String buttons, @TempDir Path own) throws Exception {
+        try (TokenServers servers = new TokenServers(2, own, TokenServers.EACH_ROLE)) {
+            Sinkron node = servers.library(0);
+            node.queue("payments", Codec.utf8()).send("card-4111");
+            node.cache("cards", Codec.utf8(), Codec.utf8()).put("card-4111", "valid");
+            node.locks().lock("invoices", Duration.ofSeconds(30));
+            browser.open(servers.url(0) + "/?theme=light#jobs", WIDE);
+            browser.awaitText("dialog", "asks for a token");
+            browser.evaluate("all('dialog input')[0].value = arguments[0]", role);
+            browser.click("dialog button", "Use it");
+            browser.awaitText("h1", "No scheduled job has run yet");
+            browser.awaitText(".status", "asked n1");
+            go("waits", "td", "invoices");
+            browser.click("td button", "invoices");
+            browser.awaitText("#details", "Held by");
+            List<String> offered = new ArrayList<>(visibleActions());
+            go("cluster", "td", "follower");
+            offered.addAll(visibleActions());
+            go("queues", "h1", "1 message in 1 queue");
+            offered.addAll(visibleActions());
+            assertEquals(role.equals("monitor"), browser.texts(".stage[role]").isEmpty());
+            picture("queues-" + role, WIDE);
+            go("cache", ".stored", "cards");
+            offered.addAll(visibleActions());
+            picture("cache-" + role, WIDE);
+            assertEquals(buttons, String.join(";", offered));
+            String refused = "performance.getEntries().filter(each => each.responseStatus === 403).map(each => each.name)";
+            assertEquals("[]", browser.evaluate(refused).toString());
+            noScriptHasFailed();
+            open("waits", WIDE, "h1", "");
+        }
+    }
+
+    private static List<String> visibleActions() throws Exception {
+        List<String> texts = new ArrayList<>();
+        browser.evaluate("all('button:not(.link, .quiet, .first, .next)').filter(each => each.checkVisibility())"
+                        + ".map(each => each.textContent)")
+                .forEach(text -> texts.add(text.asText()));
+        return texts;
+    }
+
     /** Checks that nothing is wider than its place, that no markup was parsed, and that each ring is legible. */
     private static void assertReadable() throws Exception {
         JsonNode faults = browser.evaluate("""
-                [...all('html, #details, dialog, .card, .graph, .scroll:has(.grid)')
+                [...all('html, #details, dialog, .card, .graph, .scroll:has(.grid, .jobs)')
                     .filter(each => each.scrollWidth > each.clientWidth + 1).map(each => 'too wide: ' + each.cloneNode().outerHTML),
                  ...all('u').map(each => 'markup: ' + each.textContent),
                  ...all('.ring g, .node').flatMap((stop, index, stops) => {
