@@ -379,7 +379,7 @@ public final class Sinkron implements AutoCloseable {
         CompletableFuture<ShutdownReport> mine = new CompletableFuture<>();
         CompletableFuture<ShutdownReport> first = closing.compareAndExchange(null, mine);
         if (first != null) {
-            platform.awaitUninterruptibly(first, Platform.FOREVER);
+            consumers.awaitStop(first);
             return first.join();
         }
         try {

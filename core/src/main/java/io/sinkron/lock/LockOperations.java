@@ -30,6 +30,10 @@ import java.util.function.Function;
  * of each acquired lock, also after its loss: until then
  * its owner gets {@link NotHolderException} if it acquires the lock again.
  *
+ * <p>Each run of a queue's {@linkplain io.sinkron.queue.MessageHandler handler} is an owner of its own. In any other pool
+ * of threads, including those of loaders, listeners and continuations, the thread's next task can re-enter a lock. Name
+ * an owner there if the handle outlives the task.
+ *
  * <p>All methods fail with the {@link SinkronException} family: {@link LockTimeoutException}, {@link DeadlockException}, {@link UnavailableException} where the cluster can't be
  * reached, {@link IndeterminateException} where it didn't answer in time; in every case nothing is held. Besides the wait, a call takes at most five seconds. Thread-safe.
  */
@@ -316,7 +320,7 @@ public interface LockOperations {
      *
      * <p>Waits may be longer than {@link LockRequest#MAX_WAIT}, and keep their place in the lock's queue. If the lock was
      * lost, a nested {@code lock()} throws {@link NotHolderException}; so does {@code unlock()}, after it has unlocked.
-     * The lock is released with a warning if its thread dies.
+     * The lock is released with a warning if its thread dies, or if the run of a queue's handler that took it ends.
      *
      * @param name 1 to 512 bytes of UTF-8
      * @return a view of the exclusive lock; costs nothing

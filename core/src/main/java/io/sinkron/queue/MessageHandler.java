@@ -11,6 +11,11 @@ import org.slf4j.LoggerFactory;
  * ConsumerOptions#handlerTimeout() handlerTimeout} the delivery fails with the reason {@code handler-timeout}. A handler
  * that ignores that interrupt loses its message a second later, but counts towards the concurrency until it returns.
  *
+ * <p><b>Locks.</b> Each run, including its {@link #onFailure}, is a lock owner of its own, whichever thread it gets. A
+ * {@link io.sinkron.lock.LockHandle} stays held after the run until it is closed, and later runs wait for it. To share a
+ * lock between runs, name an {@linkplain io.sinkron.lock.LockRequest#owner(String) owner}. The locks of {@link
+ * io.sinkron.lock.LockOperations#asLock asLock} that a run still holds at its end are released with a warning.
+ *
  * <p><b>Prefetching.</b> A consumer takes only as many messages as its handlers will begin within about 100 ms, and gives
  * back those that wait longer. So a pause, a purge or an urgent message takes effect at once. A message that never
  * reached a handler doesn't count as an attempt.

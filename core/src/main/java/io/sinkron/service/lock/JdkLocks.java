@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -26,7 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Replicated locks behind the JDK's interface. All objects of one name are one lock, because the threads' handles are
- * kept here. Only its thread can unlock such a lock, so it is released when that thread has died. Thread-safe.
+ * kept here. Only its thread can unlock such a lock, so it is released when that thread has died, or when the
+ * {@link HandlerRun} that took it has ended. Thread-safe.
  */
 @NullMarked
 final class JdkLocks {
@@ -35,10 +37,11 @@ final class JdkLocks {
 
     private final Calls calls;
     private final Function<LockRequest, CompletableFuture<LockHandle>> take;
-    /** The threads that hold a lock, by their ids. */
-    private final Map<Long, Holder> holders = new ConcurrentHashMap<>();
+    /** The threads and runs that hold a lock, by their names as owners. */
+    private final Map<String, Holder> holders = new ConcurrentHashMap<>();
 
     private final AtomicBoolean isWatching = new AtomicBoolean();
+    private final Consumer<String> atEndOfRun = this::releaseForgotten;
 
     /** A thread's handles, the last one first. Only the thread uses them while it lives. */
     private record Holder(Thread thread, Map<Key, Deque<Grant>> handles) {}
@@ -57,16 +60,18 @@ final class JdkLocks {
 
     private void add(Key key, Grant handle) {
         Thread thread = Thread.currentThread();
-        holders.computeIfAbsent(thread.getId(), id -> new Holder(thread, new LinkedHashMap<>(2)))
+        holders.computeIfAbsent(HandlerRun.ownerOfCaller(), owner -> new Holder(thread, new LinkedHashMap<>(2)))
                 .handles()
                 .computeIfAbsent(key, first -> new ArrayDeque<>(2))
                 .push(handle);
+        HandlerRun.atEnd(atEndOfRun);
         watch();
     }
 
     private Grant remove(Key key) {
         Thread thread = Thread.currentThread();
-        Holder holder = holders.get(thread.getId());
+        String owner = HandlerRun.ownerOfCaller();
+        Holder holder = holders.get(owner);
         Deque<Grant> handles = holder == null ? null : holder.handles().get(key);
         if (holder == null || handles == null) {
             throw new IllegalMonitorStateException(
@@ -77,7 +82,7 @@ final class JdkLocks {
             holder.handles().remove(key);
         }
         if (holder.handles().isEmpty()) {
-            holders.remove(thread.getId());
+            holders.remove(owner);
         }
         return last;
     }
@@ -97,18 +102,34 @@ final class JdkLocks {
         if (holder.thread().getState() != Thread.State.TERMINATED) {
             return false;
         }
+        release(holder, "its thread '" + holder.thread().getName() + "' has died");
+        return true;
+    }
+
+    private void releaseForgotten(String queue) {
+        Holder holder = holders.remove(HandlerRun.ownerOfCaller());
+        if (holder != null) {
+            release(holder, "a handler of the queue '" + queue + "' has ended");
+            // Waits for the last release as unlock() would, so that the next handler finds the locks free.
+            holder.handles().values().stream()
+                    .map(Deque::getLast)
+                    .reduce((earlier, later) -> later)
+                    .ifPresent(Grant::close);
+        }
+    }
+
+    private void release(Holder holder, String why) {
         holder.handles().forEach((key, handles) -> {
             LOG.warn(
-                    "Node {} releases the lock '{}', because its thread '{}' has died without unlocking it; check the"
-                            + " data that the lock guards, and call unlock() in a finally block",
+                    "Node {} releases the lock '{}', because {} without unlocking it; check the data that the lock"
+                            + " guards, and call unlock() in a finally block",
                     calls.port().status().self(),
                     key.lock(),
-                    holder.thread().getName());
+                    why);
             for (Grant handle : handles) {
                 var unused = handle.closeAsync();
             }
         });
-        return true;
     }
 
     private final class View implements Lock {

@@ -53,7 +53,7 @@ abstract class ThreadLocks implements LockOperations {
     }
 
     private static String thread() {
-        return "thread-" + Thread.currentThread().getId();
+        return HandlerRun.ownerOfCaller();
     }
 
     private String request() {

@@ -73,10 +73,10 @@ final class ConsumerLoop<T> implements QueueConsumer {
     private final HandlerThreads pool;
     private final Signal progress = new Signal();
 
-    /** The threads that work for this subscription. Never iterated. */
+    /** The threads that run a handler or hand in its result. Their order is never used. */
     private final Set<Thread> threads = new HashSet<>();
 
-    /** The numbers in the names of those threads. */
+    /** The numbers in the names of the threads that work for this subscription. */
     private final BitSet threadNumbers = new BitSet();
 
     /** Messages that wait for an idle handler, in the queue's order. */
@@ -225,11 +225,11 @@ final class ConsumerLoop<T> implements QueueConsumer {
     /** Whether a stopped consumer holds only the messages of its running handlers. */
     private boolean isSettled() {
         // A busy message without a running handler is about to begin, or its result is being handed in.
-        return receiving == null
-                && busy == running.count()
-                && unwanted.isEmpty()
-                && returning == 0
-                && settlements.isIdle();
+        return busy == running.count() && hasNoCalls();
+    }
+
+    private boolean hasNoCalls() {
+        return receiving == null && unwanted.isEmpty() && returning == 0 && settlements.isIdle();
     }
 
     /** Returns the next message for a handler, or null. Gives all back if it has waited too long. */
@@ -448,17 +448,19 @@ final class ConsumerLoop<T> implements QueueConsumer {
         @Override
         public void run(boolean isThreadOfFactory) {
             Thread thread = Thread.currentThread();
-            int number = addThread(thread);
+            int number = takeThreadNumber();
             if (!isThreadOfFactory) {
                 thread.setName("sinkron-consumer-" + queue + "-" + number);
             }
             Platform.preferLoader(thread, subscribersLoader);
+            CloseCall.threadWorksFor(progress);
             try {
                 for (Job job = this; job != null; job = advance(true)) {
                     handle(job);
                 }
             } finally {
-                removeThread(thread, number);
+                CloseCall.threadWorksFor(null);
+                freeThreadNumber(number);
             }
         }
 
@@ -472,16 +474,14 @@ final class ConsumerLoop<T> implements QueueConsumer {
         }
     }
 
-    /** Notes a thread that works for this subscription, and returns the number for its name. */
-    private synchronized int addThread(Thread thread) {
-        threads.add(thread);
+    /** Returns the number for the name of a thread that works for this subscription. */
+    private synchronized int takeThreadNumber() {
         int number = threadNumbers.nextClearBit(1);
         threadNumbers.set(number);
         return number;
     }
 
-    private synchronized void removeThread(Thread thread, int number) {
-        threads.remove(thread);
+    private synchronized void freeThreadNumber(int number) {
         threadNumbers.clear(number);
     }
 
@@ -497,6 +497,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
             if (isReadyAgain) {
                 pausedUntilNanos = now + FIRST_PAUSE_NANOS;
             }
+            threads.remove(Thread.currentThread());
             free(job.message);
             window.handled(now - began);
         }
@@ -528,6 +529,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
         }
         // Code of the application may have interrupted this thread between two messages.
         Thread.interrupted();
+        threads.add(Thread.currentThread());
         running.begin(job.message, job.mustConfirm, now);
         return true;
     }
@@ -538,10 +540,17 @@ final class ConsumerLoop<T> implements QueueConsumer {
     public void close() {
         long end = platform.nanos() + options.closeTimeout().toNanos();
         stop();
-        finishHandlers(end);
-        long now = platform.nanos();
-        awaitThreads(now + RunningHandlers.STOP_NANOS);
-        awaitSettled(now + Math.max(SETTLE_NANOS, end - now));
+        CloseCall.run(List.of(progress), call -> {
+            finishHandlers(call, end);
+            long now = platform.nanos();
+            awaitThreads(call, now + RunningHandlers.STOP_NANOS);
+            awaitSettled(call, now + Math.max(SETTLE_NANOS, end - now));
+        });
+    }
+
+    /** Returns the signal at which a {@link CloseCall} waits for this consumer. */
+    Signal progress() {
+        return progress;
     }
 
     /** Returns the factory of this consumer's threads; null for the node's own. */
@@ -567,21 +576,26 @@ final class ConsumerLoop<T> implements QueueConsumer {
     }
 
     /** Waits for the running handlers until that time, and interrupts those that still run. */
-    void finishHandlers(long endNanos) {
-        if (!await(() -> !running.isAnyUndisturbed(), endNanos)) {
+    void finishHandlers(CloseCall call, long endNanos) {
+        if (!await(() -> !running.isAnyUndisturbed(call::waitsFor), endNanos)) {
             LOG.warn("Handlers of queue '{}' still run when the time for closing is over; interrupting them", queue);
-            running.interruptOthers();
+            running.interruptOn(call::waitsFor);
         }
     }
 
-    /** Waits until all handlers but the calling one have ended, at most until that time. */
-    void awaitThreads(long endNanos) {
-        await(() -> busy <= (threads.contains(Thread.currentThread()) ? 1 : 0), endNanos);
+    /** Waits until the handlers that the call waits for have ended, at most until that time. */
+    void awaitThreads(CloseCall call, long endNanos) {
+        await(() -> awaitedBy(call) == 0, endNanos);
+    }
+
+    /** Returns the number of busy messages, without those of the handlers that the call skips. */
+    private long awaitedBy(CloseCall call) {
+        return busy - threads.stream().filter(thread -> !call.waitsFor(thread)).count();
     }
 
     /** Waits until the queue has taken the results of the handlers that have ended, at most until that time. */
-    void awaitSettled(long endNanos) {
-        await(this::isSettled, endNanos);
+    void awaitSettled(CloseCall call, long endNanos) {
+        await(() -> awaitedBy(call) == running.count(call::waitsFor) && hasNoCalls(), endNanos);
     }
 
     /** As {@link #awaitSettled}, without a time limit. Completes on the library's threads. */

@@ -12,6 +12,7 @@ import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.MessageHandler;
 import io.sinkron.queue.QueueConsumer;
 import io.sinkron.runtime.Platform;
+import io.sinkron.runtime.Signal;
 import io.sinkron.service.Calls;
 import io.sinkron.service.Refusals;
 import io.sinkron.service.lock.KeptSession;
@@ -163,9 +164,7 @@ public final class QueueConsumers {
      * @param longest the most time for all of it
      */
     public void close(Duration longest) {
-        Platform platform = calls.platform();
-        long began = platform.nanos();
-        long lastStepsNanos = Math.min(ConsumerLoop.SETTLE_NANOS, longest.toNanos() / 4);
+        long began = calls.platform().nanos();
         List<ConsumerLoop<?>> all;
         synchronized (this) {
             isClosed = true;
@@ -173,15 +172,30 @@ public final class QueueConsumers {
         }
         all.forEach(ConsumerLoop::stop);
         all.sort(Comparator.comparing(ConsumerLoop::closeTimeout));
+        CloseCall.run(signals(all), call -> finish(call, all, began, longest));
+        // Only handlers that close, or ignore their interrupt, are left. A later call doesn't wait for them again.
+        all.forEach(this::ended);
+    }
+
+    private void finish(CloseCall call, List<ConsumerLoop<?>> all, long began, Duration longest) {
+        long lastStepsNanos = Math.min(ConsumerLoop.SETTLE_NANOS, longest.toNanos() / 4);
         for (ConsumerLoop<?> consumer : all) {
             consumer.finishHandlers(
-                    began + Math.min(consumer.closeTimeout().toNanos(), longest.toNanos() - lastStepsNanos));
+                    call, began + Math.min(consumer.closeTimeout().toNanos(), longest.toNanos() - lastStepsNanos));
         }
-        long now = platform.nanos();
-        all.forEach(consumer -> consumer.awaitThreads(now + Math.min(RunningHandlers.STOP_NANOS, lastStepsNanos)));
+        long now = calls.platform().nanos();
+        long threadsEnd = now + Math.min(RunningHandlers.STOP_NANOS, lastStepsNanos);
+        all.forEach(consumer -> consumer.awaitThreads(call, threadsEnd));
         long left = longest.toNanos() - (now - began);
-        all.forEach(consumer -> consumer.awaitSettled(now + Math.min(ConsumerLoop.SETTLE_NANOS, left)));
-        // Only handlers that ignore their interrupt are left. A later call doesn't wait for them again.
-        all.forEach(this::ended);
+        all.forEach(consumer -> consumer.awaitSettled(call, now + Math.min(ConsumerLoop.SETTLE_NANOS, left)));
+    }
+
+    /** Waits for the stop of the node that another thread has begun. The caller counts as closing all subscriptions. */
+    public void awaitStop(CompletableFuture<?> stop) {
+        CloseCall.run(signals(all()), call -> calls.platform().awaitUninterruptibly(stop, Platform.FOREVER));
+    }
+
+    private static List<Signal> signals(List<ConsumerLoop<?>> consumers) {
+        return consumers.stream().map(ConsumerLoop::progress).toList();
     }
 }

@@ -4,6 +4,7 @@ import io.sinkron.CancelledException;
 import io.sinkron.queue.ClientQueues.Settled;
 import io.sinkron.queue.MessageHandler;
 import io.sinkron.runtime.Platform;
+import io.sinkron.service.lock.HandlerRun;
 import io.sinkron.spi.QueueOp;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -97,6 +99,11 @@ final class RunningHandlers {
         return runs.size();
     }
 
+    /** Returns how many handlers run on these threads. */
+    synchronized long count(Predicate<Thread> threads) {
+        return runs.values().stream().filter(run -> threads.test(run.thread)).count();
+    }
+
     /** Returns how many handlers have run for longer than a message may wait. */
     synchronized int slowCount() {
         return slowCount;
@@ -129,6 +136,7 @@ final class RunningHandlers {
     <T> boolean run(HeldMessage<T> held, MessageHandler<T> handler) {
         ReceivedMessage<T> message = held.message();
         Throwable failure = null;
+        HandlerRun lockOwner = HandlerRun.begin();
         try {
             handler.handle(message);
         } catch (Throwable thrown) {
@@ -146,6 +154,7 @@ final class RunningHandlers {
         boolean isExpected = interrupt != Interrupt.NONE
                 && (failure instanceof InterruptedException || failure instanceof CancelledException);
         String reason = failure == null || isExpected ? "" : logged(handler, message, failure);
+        lockOwner.end(queue);
         if (interrupt == Interrupt.ABANDONED) {
             return false;
         } else if (settlement != null) {
@@ -189,10 +198,10 @@ final class RunningHandlers {
         return run.interrupt;
     }
 
-    /** Whether a handler other than the calling one runs and was not interrupted. */
-    synchronized boolean isAnyUndisturbed() {
+    /** Whether a handler runs on one of these threads and was not interrupted. */
+    synchronized boolean isAnyUndisturbed(Predicate<Thread> threads) {
         return runs.values().stream()
-                .anyMatch(run -> run.interrupt == Interrupt.NONE && run.thread != Thread.currentThread());
+                .anyMatch(run -> run.interrupt == Interrupt.NONE && threads.test(run.thread));
     }
 
     /** Interrupts all handlers, because their messages go to others. */
@@ -200,10 +209,10 @@ final class RunningHandlers {
         runs.values().forEach(this::lose);
     }
 
-    /** Interrupts all handlers but the calling one. Their messages stay theirs until they return. */
-    synchronized void interruptOthers() {
+    /** Interrupts the handlers on these threads. Their messages stay theirs until they return. */
+    synchronized void interruptOn(Predicate<Thread> threads) {
         runs.values().stream()
-                .filter(run -> run.thread != Thread.currentThread())
+                .filter(run -> threads.test(run.thread))
                 .forEach(run -> interrupt(run, Interrupt.STOP));
     }
 
