@@ -35,6 +35,11 @@ public final class Download implements ResponseStream {
         return sender::interrupt;
     }
 
+    @Override
+    public boolean mayEndAnywhere() {
+        return false;
+    }
+
     private void send(Sink sink) {
         boolean isComplete = false;
         try {

@@ -10,6 +10,14 @@ public interface ResponseStream {
      */
     Runnable begin(Sink sink);
 
+    /**
+     * Whether the body is complete after any piece, as a stream of events is. A server that closes ends such a body in
+     * order. Any other body then lacks its last chunk, so that the client sees the cut.
+     */
+    default boolean mayEndAnywhere() {
+        return true;
+    }
+
     /** Takes the pieces of the body. Thread-safe. */
     interface Sink {
         /**

@@ -200,8 +200,9 @@ public final class ServerNode implements AutoCloseable {
     /** Ends what is being handled, hands over to the other nodes what this one has, and stops. Idempotent, blocks for a few seconds at most. */
     @Override
     public void close() {
-        server.close();
-        sinkron.close();
+        try (sinkron) {
+            server.close();
+        }
     }
 
     /** Stops the library at once, as a crash would; then the HTTP server. */
