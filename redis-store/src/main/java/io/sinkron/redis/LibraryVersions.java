@@ -2,8 +2,10 @@ package io.sinkron.redis;
 
 import io.lettuce.core.RedisClient;
 import io.netty.channel.Channel;
+import io.netty.util.Version;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
 /** Explains the failure of a start whose Lettuce and Netty don't fit together. An application chooses both versions. */
@@ -14,10 +16,19 @@ final class LibraryVersions {
     /** Returns the exception for a class or method that Lettuce has missed. */
     static IOException mismatch(LinkageError cause) {
         return new IOException(
-                "Lettuce " + version(RedisClient.class) + " cannot run with Netty " + version(Channel.class) + " ("
+                "Lettuce " + version(RedisClient.class) + " cannot run with Netty " + nettyVersions() + " ("
                         + cause + "). Lettuce 7 needs Netty 4.2; with Netty 4.1 use Lettuce 6.6 or a later 6.x."
-                        + " All parts of Netty must have the same version",
+                        + " All parts of Netty must have the same version: import io.netty:netty-bom",
                 cause);
+    }
+
+    private static String nettyVersions() {
+        String all = Version.identify(Channel.class.getClassLoader()).values().stream()
+                .map(Version::artifactVersion)
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining(" and "));
+        return all.isEmpty() ? version(Channel.class) : all;
     }
 
     private static String version(Class<?> type) {

@@ -3,7 +3,6 @@ package io.sinkron.transport.netty;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoop;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.ssl.SslHandler;
@@ -150,7 +149,7 @@ final class Dialer {
 
         void begin() {
             ChannelFuture connecting = sockets.bootstrap(loop)
-                    .handler(new ChannelInitializer<>() {
+                    .handler(new ChannelSetup(sockets.log()) {
                         @Override
                         protected void initChannel(Channel fresh) {
                             close = fresh::close;
@@ -183,12 +182,14 @@ final class Dialer {
             }
             if (frame.kind() == Frame.REFUSED) {
                 String reason = StandardCharsets.UTF_8.decode(frame.body()).toString();
-                connection.refusedByAnotherCluster(reason.startsWith(ClientHello.OTHER_CLUSTER));
+                boolean isOfAnotherCluster = reason.startsWith(ClientHello.OTHER_CLUSTER);
+                connection.refusedByAnotherCluster(isOfAnotherCluster);
+                String advice = isOfAnotherCluster ? "; check this client's cluster name" : "";
                 fail(
                         reason.equals(Hello.FOREIGN)
                                 ? "the member serves no clients: it runs release 0.1.0, or its transport is"
                                         + " wrapped by a class that should extend ForwardingTransport"
-                                : "the member refused this client: " + QuietLog.quote(reason),
+                                : "the member refused this client: " + QuietLog.quote(reason) + advice,
                         true);
                 return;
             }

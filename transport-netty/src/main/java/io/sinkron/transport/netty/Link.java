@@ -3,7 +3,6 @@ package io.sinkron.transport.netty;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -388,7 +387,7 @@ final class Link {
                 .option(
                         ChannelOption.WRITE_BUFFER_WATER_MARK,
                         new WriteBufferWaterMark(options.writeLowBytes(), options.writeHighBytes()))
-                .handler(new ChannelInitializer<>() {
+                .handler(new ChannelSetup(wiring.log()) {
                     @Override
                     protected void initChannel(Channel fresh) {
                         wiring.sockets().channels().add(fresh);

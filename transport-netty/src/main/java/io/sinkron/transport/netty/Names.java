@@ -18,6 +18,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -32,6 +33,7 @@ import org.slf4j.LoggerFactory;
 final class Names {
     private static final Logger LOG = LoggerFactory.getLogger(Names.class);
     private static final long PATIENCE_MILLIS = 1_000;
+    private static final AtomicBoolean HAS_WARNED = new AtomicBoolean();
 
     private final Loops loops;
     private final UnaryOperator<DnsNameResolverBuilder> servers;
@@ -88,6 +90,19 @@ final class Names {
 
     /** Returns the addresses that a name has at this moment; empty if none is known within a second. */
     List<InetAddress> present(String name) {
+        try {
+            return askFileAndServers(name);
+        } catch (LinkageError unfit) {
+            if (HAS_WARNED.compareAndSet(false, true)) {
+                LOG.warn(
+                        "Only the JVM looks host names up, so a changed address is found late: {}",
+                        QuietLog.describe(unfit));
+            }
+            return List.of();
+        }
+    }
+
+    private List<InetAddress> askFileAndServers(String name) {
         // With this property the JVM asks that file and nothing else.
         String onlyFile = System.getProperty("jdk.net.hosts.file");
         HostsFileEntriesProvider hosts = onlyFile == null
@@ -100,11 +115,12 @@ final class Names {
     }
 
     /** Each question has a resolver of its own, so nothing is cached. */
+    @SuppressWarnings("deprecation") // Netty 4.1.113 has no datagramChannelType
     private List<InetAddress> askServers(String name) {
         boolean isEpoll = loops.client() == EpollSocketChannel.class;
         try (DnsNameResolver resolver = servers.apply(
                         new DnsNameResolverBuilder(loops.group().next()))
-                .datagramChannelType(isEpoll ? EpollDatagramChannel.class : NioDatagramChannel.class)
+                .channelType(isEpoll ? EpollDatagramChannel.class : NioDatagramChannel.class)
                 .hostsFileEntriesResolver((host, types) -> null)
                 .queryTimeoutMillis(PATIENCE_MILLIS)
                 .build()) {

@@ -5,7 +5,6 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.sinkron.CertificateExpiry;
 import io.sinkron.NodeId;
@@ -58,7 +57,9 @@ public final class NettyTransport implements Transport {
 
     private static final NettyTransportOptions DEFAULTS = NettyTransportOptions.of("", 0, Map.of());
 
+    /** Null for Netty's default. That is loaded by the start, which explains the failure of an unfit Netty. */
     private final ByteBufAllocator allocator;
+
     private final Optional<TlsOptions> defaultTls;
     private NettyTransportOptions options;
     private Roster roster;
@@ -85,7 +86,7 @@ public final class NettyTransport implements Transport {
      * @return the transport, to be given to the node's builder
      */
     public static NettyTransport create() {
-        return new NettyTransport(null, PooledByteBufAllocator.DEFAULT);
+        return new NettyTransport(null, null);
     }
 
     /**
@@ -99,7 +100,7 @@ public final class NettyTransport implements Transport {
      * @return the transport, to be given to the node's builder
      */
     public static NettyTransport create(TlsOptions tls) {
-        return new NettyTransport(null, PooledByteBufAllocator.DEFAULT, Optional.of(tls));
+        return new NettyTransport(null, null, Optional.of(tls));
     }
 
     /**
@@ -108,7 +109,7 @@ public final class NettyTransport implements Transport {
      * @param options where to listen, the other nodes' addresses, bounds and timeouts
      */
     public NettyTransport(NettyTransportOptions options) {
-        this(Objects.requireNonNull(options, "options"), PooledByteBufAllocator.DEFAULT);
+        this(Objects.requireNonNull(options, "options"), null);
     }
 
     NettyTransport(NettyTransportOptions options, ByteBufAllocator allocator) {
@@ -149,6 +150,27 @@ public final class NettyTransport implements Transport {
 
     @Override
     public void start(Context context) throws IOException {
+        try {
+            startForMember(context);
+        } catch (IOException | RuntimeException | LinkageError e) {
+            failIfNettyIsUnfit(e);
+            throw e;
+        }
+    }
+
+    private static void failIfNettyIsUnfit(Throwable failure) throws IOException {
+        Optional<String> why = NettyVersions.explain(failure);
+        if (why.isPresent()) {
+            throw new IOException("the transport cannot start: " + why.get(), failure);
+        }
+    }
+
+    private Sockets openSockets(String owner, Optional<Tls> tls) {
+        ByteBufAllocator buffers = allocator == null ? PooledByteBufAllocator.DEFAULT : allocator;
+        return Sockets.open(owner, options, buffers, tls, counters);
+    }
+
+    private void startForMember(Context context) throws IOException {
         synchronized (lifecycle) {
             if (options == null) {
                 throw new IllegalStateException("the transport has no addresses: call configure first");
@@ -163,7 +185,7 @@ public final class NettyTransport implements Transport {
                     context.incarnation(),
                     context.codec(),
                     guard(context.receiver()));
-            sockets = Sockets.open(context.self().value(), options, allocator, tls, counters);
+            sockets = openSockets(context.self().value(), tls);
             wiring = new Wiring(sockets, guarded, identity, new AtomicLong(context.incarnation()), listensAt);
             connections = served == null ? null : new Connections(sockets, served);
             admission = new Admission(guarded, identity, roster::knows, options);
@@ -209,6 +231,15 @@ public final class NettyTransport implements Transport {
 
     @Override
     public void startClient(Connection.Context context) throws IOException {
+        try {
+            startForClient(context);
+        } catch (IOException | RuntimeException | LinkageError e) {
+            failIfNettyIsUnfit(e);
+            throw e;
+        }
+    }
+
+    private void startForClient(Connection.Context context) throws IOException {
         synchronized (lifecycle) {
             if (options == null) {
                 use(DEFAULTS);
@@ -217,7 +248,7 @@ public final class NettyTransport implements Transport {
             if (tls.isPresent()) {
                 tls.get().checkForClient(context.cluster());
             }
-            sockets = Sockets.open("client", options, allocator, tls, counters);
+            sockets = openSockets("client", tls);
             connections = new Connections(sockets, context);
         }
     }
@@ -528,10 +559,10 @@ public final class NettyTransport implements Transport {
                 .channel(running.loops().server())
                 .option(ChannelOption.SO_BACKLOG, BACKLOG)
                 .option(ChannelOption.SO_REUSEADDR, true)
-                .childOption(ChannelOption.ALLOCATOR, allocator)
+                .childOption(ChannelOption.ALLOCATOR, running.sockets().allocator())
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
-                .childHandler(new ChannelInitializer<>() {
+                .childHandler(new ChannelSetup(running.log()) {
                     @Override
                     protected void initChannel(Channel channel) {
                         running.sockets().channels().add(channel);

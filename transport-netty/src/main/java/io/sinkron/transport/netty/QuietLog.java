@@ -70,7 +70,8 @@ final class QuietLog {
         if (root instanceof NotSslRecordException) {
             return WITHOUT_TLS;
         }
-        return quote(root.getMessage() == null ? root.toString() : root.getMessage());
+        return NettyVersions.explain(root)
+                .orElseGet(() -> quote(root.getMessage() == null ? root.toString() : root.getMessage()));
     }
 
     /** Without control characters, and not longer than a line. */

@@ -45,7 +45,10 @@ public final class Tls {
      */
     private static final SslProvider PROVIDER = SslProvider.JDK;
 
-    /** The server name (SNI) that a client asks for. It travels in the clear, and so tells a member who is coming. */
+    /**
+     * The server name (SNI) and the protocol (ALPN) that a client asks for. Both travel in the clear, and so tell a
+     * member who is coming. An application may have switched SNI off for its whole JVM. A member agrees on no protocol.
+     */
     private static final String CLIENT_MARK = "client.sinkron.invalid";
 
     private static final int HANDSHAKE_RECORD = 22;
@@ -120,11 +123,10 @@ public final class Tls {
                     .build();
             // Nodes are named by their ids, not by their hosts: the name in the certificate is compared with the id
             // instead.
-            SslContext client = SslContextBuilder.forClient()
+            SslContext client = withoutHostCheck(SslContextBuilder.forClient())
                     .sslProvider(PROVIDER)
                     .keyManager(key, chain)
                     .trustManager(authorities)
-                    .endpointIdentificationAlgorithm(null)
                     .protocols(PROTOCOLS)
                     .build();
             return new Contexts(
@@ -142,6 +144,15 @@ public final class Tls {
                     e);
         } catch (GeneralSecurityException | IOException e) {
             throw new IOException("TLS cannot be set up: " + e.getMessage(), e);
+        }
+    }
+
+    private static SslContextBuilder withoutHostCheck(SslContextBuilder client) {
+        try {
+            return client.endpointIdentificationAlgorithm(null);
+        } catch (NoSuchMethodError oldNetty) {
+            // A Netty without this method, such as 4.1.111, checks no host.
+            return client;
         }
     }
 
@@ -209,6 +220,7 @@ public final class Tls {
         SslHandler handler = client(allocator);
         SSLParameters parameters = handler.engine().getSSLParameters();
         parameters.setServerNames(List.of(new SNIHostName(CLIENT_MARK)));
+        parameters.setApplicationProtocols(new String[] {CLIENT_MARK});
         handler.engine().setSSLParameters(parameters);
         return forConnection(handler);
     }
