@@ -284,7 +284,7 @@ public final class Sinkron implements AutoCloseable {
      * Waits until this node can serve.
      *
      * @param longest how long to wait
-     * @throws UnavailableException if it can't by then; the message says what the node still waits for. Not retryable if the node has stopped: {@link #whenStopped} has the reason
+     * @throws UnavailableException if it can't by then; the message says what the node still waits for. Not retryable if the node has stopped: the message and {@link #whenStopped} have the reason, such as a client's wrong cluster name
      * @throws CancelledException if the thread is interrupted; its interrupt flag stays set
      */
     public void awaitReady(Duration longest) {
@@ -299,8 +299,17 @@ public final class Sinkron implements AutoCloseable {
             throw new CancelledException(new Refusal.Cancelled());
         }
         if (node.whenReady().isCompletedExceptionally()) {
-            throw new UnavailableException(new Refusal.Closed());
+            throw new UnavailableException(new Refusal.Closed(), reasonOfStop());
         }
+    }
+
+    /** Returns why a node that will never be ready had to stop; empty if it was closed. */
+    private List<Finding> reasonOfStop() {
+        // The node's thread reports its stop right after it has ended the waits for readiness.
+        CompletableFuture<Throwable> reason = node.whenStopped().handle((none, failure) -> failure);
+        platform.awaitUninterruptibly(reason, THREADS_PATIENCE.toNanos());
+        Throwable failure = reason.getNow(null);
+        return failure == null ? List.of() : List.of(FindingCode.NODE_STOPPED.finding(failure.getMessage()));
     }
 
     /**

@@ -298,8 +298,11 @@ final class MemberLink {
     /** Takes an attempt that has led to another cluster. */
     void foreign(long number, String reason, long now) {
         if (search.foreign(number, reason, now) && phase == Phase.SEARCHING) {
-            finalReason = "its addresses lead to another cluster (" + String.join("; ", search.reasons())
-                    + "); restart this process if the cluster was founded anew, recovered or restored";
+            String advice = clusterId == 0
+                    ? "correct its cluster name or its servers"
+                    : "restart this process if the cluster was founded anew, recovered or restored";
+            finalReason =
+                    "its addresses lead to another cluster (" + String.join("; ", search.reasons()) + "); " + advice;
             close(now);
         }
     }
