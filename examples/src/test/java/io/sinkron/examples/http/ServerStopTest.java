@@ -3,22 +3,31 @@ package io.sinkron.examples.http;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.channel.EventLoopGroup;
+import io.sinkron.examples.server.ServerNode;
+import io.sinkron.examples.testkit.EmbeddedCluster;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
+import java.lang.reflect.Field;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.time.Duration;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -95,6 +104,31 @@ class ServerStopTest {
             made.complete(engine);
             server.close();
         }
+    }
+
+    @Test
+    @Tag("slow")
+    void theNodeStopsInOrderIfTheHttpServerFailsToClose() throws Exception {
+        try (EmbeddedCluster cluster = new EmbeddedCluster()) {
+            ServerNode node = cluster.startServer();
+            node.sinkron().locks().lock("report", Duration.ofSeconds(30));
+            HttpServer server = (HttpServer) field(ServerNode.class, "server").get(node);
+            Connection broken = new Connection(HttpLimits.DEFAULT, request -> Pending.of(Response.noContent()), Map::of);
+            field(HttpServer.class, "connections").set(server, new HashSet<>(Set.of(broken)));
+            try {
+                assertThrows(NullPointerException.class, node::close);
+                assertTrue(cluster.member().locks().tryLock("report").isPresent());
+            } finally {
+                EventLoopGroup loops = (EventLoopGroup) field(HttpServer.class, "loops").get(server);
+                var unused = loops.shutdownGracefully();
+            }
+        }
+    }
+
+    private static Field field(Class<?> type, String name) throws NoSuchFieldException {
+        Field field = type.getDeclaredField(name);
+        field.setAccessible(true);
+        return field;
     }
 
     /** Has no bytes until its reader is interrupted. */
