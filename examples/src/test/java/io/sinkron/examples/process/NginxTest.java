@@ -9,7 +9,18 @@ import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.RawConnection;
 import io.sinkron.examples.testkit.Specification;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import java.io.File;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.io.ByteArrayInputStream;
+import java.net.URI;
+import java.net.InetSocketAddress;
+import java.util.Map;
+import io.sinkron.examples.http.HttpServer;
+import io.sinkron.examples.http.HttpLimits;
+import io.sinkron.examples.http.Pending;
+import io.sinkron.examples.http.Download;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URLEncoder;
@@ -67,6 +78,28 @@ class NginxTest {
                 return;
             } catch (ConnectException notYet) {
                 Thread.sleep(20);
+            }
+        }
+    }
+
+    @Test
+    void aCutBackupIsAnErrorBehindTheProxy() throws Exception {
+        int port = LocalNodes.freePorts(1).get(0);
+        InputStream broken = InputStream.nullInputStream();
+        broken.close();
+        InputStream cut = new SequenceInputStream(new ByteArrayInputStream(new byte[1 << 20]), broken);
+        try (HttpServer server = HttpServer.start(
+                new InetSocketAddress("127.0.0.1", 0), HttpLimits.DEFAULT, request -> Pending.of(Download.of(cut)), Map::of)) {
+            Process nginx = start(port, server.port());
+            try {
+                awaitPort(nginx, port);
+                URI backup = URI.create("http://127.0.0.1:" + port + "/sinkron/cluster/backup?timeout_ms=9000");
+                try (InputStream download = backup.toURL().openStream()) {
+                    assertThrows(IOException.class, download::readAllBytes);
+                }
+            } finally {
+                nginx.destroy();
+                nginx.waitFor();
             }
         }
     }
