@@ -10,8 +10,11 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public interface JobTimer extends AutoCloseable {
     /**
-     * Ends the timer, and waits for its job if that is running. After 30 seconds the job is interrupted, and gets one
-     * more second to return. A job that closes its own timer doesn't wait. Closing twice does nothing.
+     * Ends the timer, and waits for its job if that is running. {@link LockHandle#isStopRequested} tells the job at
+     * once. After 30 seconds the job is interrupted, and gets one more second to return. An interrupted job is not done,
+     * even if it returns: {@code scheduleUntilDone} leaves its tick to another timer, and {@code schedule} logs a warning.
+     *
+     * <p>A job that closes its own timer doesn't wait. Closing twice does nothing.
      */
     @Override
     void close();
@@ -23,7 +26,8 @@ public interface JobTimer extends AutoCloseable {
          * Does the work of one tick, on a thread of the timer's own.
          *
          * @param due the time of the schedule for which the job runs; the same in every process
-         * @param lock the job's lock, for its fencing token and {@link LockHandle#isValid}; the job must not close it
+         * @param lock the job's lock, for its fencing token, {@link LockHandle#isValid} and
+         *     {@link LockHandle#isStopRequested}; the job must not close it
          * @throws Exception if the job fails; the failure is logged, and the timer goes on
          */
         void run(Instant due, LockHandle lock) throws Exception;

@@ -7,6 +7,9 @@ import org.jspecify.annotations.NullMarked;
  * {@link LockOperations#runUntilDone} has returned. The cluster refuses this tick and all
  * older ones, until an administrator {@linkplain LockAdministration#forgetTick deletes} the record. Immutable.
  *
+ * <p>If a name has no last tick, a run of {@link LockOperations#scheduleUntilDone} records the millisecond before its
+ * own tick when it begins. No job has run for that tick.
+ *
  * @param name the name of the job and of its lock
  * @param tick the tick
  * @param beganMillis when the tick was recorded, in cluster time: milliseconds since 1970. For {@code runOnce} that is

@@ -32,6 +32,33 @@ public interface LockHandle extends AutoCloseable {
     boolean isValid();
 
     /**
+     * Returns whether the job that was given this lock should stop, because its node or its {@link JobTimer} is being
+     * closed. The close waits up to 30 seconds for the job, and the lock stays {@linkplain #isValid valid} meanwhile.
+     * A long job asks between its steps, and <em>hands over</em> by throwing any exception:
+     *
+     * <pre>{@code
+     * node.locks().scheduleUntilDone("invoices", nightly, (due, lock) -> {
+     *     for (Customer customer : customersWithoutInvoice(due)) {
+     *         if (lock.isStopRequested() || !lock.isValid()) {
+     *             throw new CancellationException("another process writes the rest");
+     *         }
+     *         writeInvoice(customer, due);
+     *     }
+     * });
+     * }</pre>
+     *
+     * <p>A job that returns is done, so don't just leave the loop. If a job has called this method and throws during
+     * the close, that is no {@code job-failed}. With {@code scheduleUntilDone} and {@code runUntilDone}, another process
+     * runs the same tick. With {@code schedule} and {@code runOnce}, the tick is used up. The caller of {@code runOnce}
+     * or {@code runUntilDone} gets the exception. This method doesn't use the network.
+     *
+     * @return true from the start of the close on; always false for a lock that was not given to a job
+     */
+    default boolean isStopRequested() {
+        return false;
+    }
+
+    /**
      * Runs an action on the application's executor if the lock is lost before it is closed: at the moment when
      * {@link #isValid} turns false, which is before another owner can have the lock, unless it was released by force.
      * At once if it is lost already; never if it was closed. If the executor is busy, a spare thread runs the action.

@@ -154,7 +154,10 @@ public interface LockOperations {
      *     due. Then it is skipped, and logged. Ticks that fall due while no process has a timer are skipped too.
      * <li>The timer goes by this machine's wall clock. It skips a tick that is more than five minutes ahead of the
      *     members' clocks, because that tick would stop the job everywhere until its time.
-     * <li>The tick at the cluster is {@code due.toEpochMilli()}. Closing the node waits for a running job.
+     * <li>The tick at the cluster is {@code due.toEpochMilli()}.
+     * <li>A run that keeps the lock over two further ticks is the members' finding {@code job-stuck}.
+     * <li>Closing the node {@linkplain LockHandle#isStopRequested tells} a running job, and waits for it as
+     *     {@link JobTimer#close} does.
      * </ul>
      *
      * @param name 1 to 512 bytes of UTF-8; shared with the lock of that name
@@ -178,8 +181,12 @@ public interface LockOperations {
      *
      * <p>If the job throws, loses its lock or dies, another process runs it at once. Each process tries again after a
      * pause that doubles from a second to five minutes, until the following tick is due and takes this one's place. A new
-     * timer first runs the latest tick that was due, if an earlier tick of the name counts and this one doesn't. So a
-     * deployment or a stop of all processes loses no tick but the name's very first.
+     * timer first runs the latest tick that was due, if an earlier tick of the name counts and this one doesn't. If the
+     * name has no last tick, a run first records the millisecond before its own, so that it is repeated like any other. A
+     * first tick that falls due while no process has a timer is not made up for.
+     *
+     * <p>A job that a close has interrupted is not done, even if it returns. A long job can
+     * {@linkplain LockHandle#isStopRequested hand over} before that.
      *
      * @param name 1 to 512 bytes of UTF-8; shared with the lock of that name
      * @param schedule the same in every process
@@ -279,6 +286,8 @@ public interface LockOperations {
      * @return true if this call has finished the job; false if this tick or a later one counts already
      * @throws LockTimeoutException if others held the lock for all of the wait
      * @throws NotHolderException if the lock was lost before the job returned; the tick doesn't count
+     * @throws io.sinkron.CancelledException if a timer's job makes this call, and a close has interrupted that job; the
+     *     tick doesn't count
      * @throws io.sinkron.IndeterminateException if the cluster doesn't answer. If the job has returned, this node keeps
      *     reporting that until it loses the lock
      */

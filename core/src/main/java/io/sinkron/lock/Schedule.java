@@ -20,8 +20,10 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>All processes must arrive at the same times, whenever they ask. So {@code after -> after.plusSeconds(60)} is no
- * schedule: each process would have times of its own, and run the job for them. Name the zone too, because the
- * machines' default zones may differ.
+ * schedule: each process would have times of its own, and run the job for them. A timer logs a warning when it starts
+ * with such a rule. Name the zone too, because the machines' default zones may differ.
+ *
+ * <p>A timer may ask for any time, more than once, and while its job runs. It asks on one thread at a time.
  */
 @NullMarked
 @FunctionalInterface

@@ -2,6 +2,7 @@ package io.sinkron.node.health;
 
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
+import io.sinkron.common.TickText;
 import io.sinkron.lock.LastTick;
 import io.sinkron.lock.LockStatus.Holder;
 import io.sinkron.machine.lock.LockAnswer;
@@ -93,21 +94,27 @@ final class JobWatch {
                 .filter(holder -> holder.token() == skips.obstacle)
                 .map(holder -> FindingCode.JOB_STUCK.finding(
                         job,
-                        ticks(job, skips) + " have not run, because '"
-                                + holder.owner().name() + "' of session '"
-                                + holder.owner().session() + "' has held its lock for more than "
+                        ticks(job, skips) + " have not run, because " + name(holder)
+                                + " has held its lock for more than "
                                 + Duration.ofNanos(now - skips.firstNanos).toSeconds() + " s"));
+    }
+
+    /** The label names the process. Holds below feature level 3 have none. */
+    private static String name(Holder holder) {
+        String owner = "'" + holder.owner().name() + "' of session '" + holder.owner().session() + "'";
+        return holder.label().isEmpty() ? owner : "'" + holder.label() + "' (" + owner + ")";
     }
 
     private static Optional<Finding> ahead(String job, Skips skips, LockTable locks, long now) {
         return lastTick(job, locks)
                 .filter(last -> last == skips.obstacle && now - skips.nanos < REFUSED_NANOS)
                 .map(last -> FindingCode.RUN_ONCE_REFUSED.finding(
-                        job, ticks(job, skips) + " are skipped, because the later tick " + last + " has run"));
+                        job, ticks(job, skips) + " are skipped, because the later tick " + TickText.of(last) + " has run"));
     }
 
     private static String ticks(String job, Skips skips) {
-        return "the ticks " + skips.firstTick + " to " + skips.tick + " of the job '" + job + "'";
+        return "the ticks " + TickText.of(skips.firstTick) + " to " + TickText.of(skips.tick)
+                + " of the job '" + job + "'";
     }
 
     private static Optional<Holder> holder(String job, LockTable locks) {

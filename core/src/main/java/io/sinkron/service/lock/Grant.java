@@ -3,6 +3,7 @@ package io.sinkron.service.lock;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockOwner;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /** A handle as the library sees it. */
@@ -10,6 +11,12 @@ import org.jspecify.annotations.NullMarked;
 interface Grant extends LockHandle {
     /** Returns the owner of the hold at the cluster. */
     LockOwner owner();
+
+    /** Returns the label of the request, which by default names its node and thread. */
+    String label();
+
+    /** Makes this the lock of a job, which gets these answers from {@link #isStopRequested}. */
+    void stopWhen(BooleanSupplier isRequested);
 
     /** Gives the lock back as if it had never been granted. */
     void revoke();

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -59,6 +60,7 @@ final class GrantHandle implements Grant {
     private final CompletableFuture<Void> released = new CompletableFuture<>();
     private final long grantedNanos;
     private volatile Runnable cancelMost = () -> {};
+    private volatile BooleanSupplier isStopRequested = () -> false;
     private volatile boolean isClosed;
     private volatile boolean isLost;
 
@@ -130,6 +132,21 @@ final class GrantHandle implements Grant {
     @Override
     public boolean isValid() {
         return !isClosed && !isLost && lease.isValid();
+    }
+
+    @Override
+    public String label() {
+        return wanted.first().label();
+    }
+
+    @Override
+    public void stopWhen(BooleanSupplier isRequested) {
+        isStopRequested = isRequested;
+    }
+
+    @Override
+    public boolean isStopRequested() {
+        return isStopRequested.getAsBoolean();
     }
 
     @Override

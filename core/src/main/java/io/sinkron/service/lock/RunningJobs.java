@@ -2,15 +2,19 @@ package io.sinkron.service.lock;
 
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
+import io.sinkron.common.TickText;
 import io.sinkron.runtime.Platform;
 import io.sinkron.service.Calls;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -32,20 +36,23 @@ public final class RunningJobs {
 
     private final Calls calls;
     private final Set<Run> runs = new LinkedHashSet<>();
-    private boolean areTimersStopped;
+    private final Map<Thread, TickAttempts> timers = new HashMap<>();
+    private volatile boolean areTimersStopped;
     private boolean isClosed;
 
     /**
      * A job on its thread, or a timer's thread with all jobs that it begins.
      *
-     * @param stopTimer empty for a thread of the application, which a close never interrupts
+     * @param timer empty for a job. A close interrupts the threads of timers, and never one of the application
+     * @param wasInterrupted whether a close has interrupted the job of a timer, within which this one runs
      * @param returned done when the application's code has returned
      * @param ended done when its tick is counted and its lock released, too
      */
     record Run(
             String job,
             Thread thread,
-            Optional<Runnable> stopTimer,
+            Optional<TickAttempts> timer,
+            BooleanSupplier wasInterrupted,
             CompletableFuture<Void> returned,
             CompletableFuture<Void> ended) {}
 
@@ -55,34 +62,44 @@ public final class RunningJobs {
 
     /** Begins a job on the calling thread; empty if the node closes. A running job may still begin others. */
     Optional<Run> begin(Grant lock, long tick) {
-        Optional<Run> run = beginHere(lock.name());
+        Optional<Run> run = beginHere(lock);
         if (run.isPresent()) {
-            var unused = lock.whenLost().thenRun(() -> tellLoss(lock.name(), tick));
+            var unused = lock.whenLost().thenRun(() -> tellLoss(lock, tick));
         }
         return run;
     }
 
-    private synchronized Optional<Run> beginHere(String job) {
+    private synchronized Optional<Run> beginHere(Grant lock) {
         Thread thread = Thread.currentThread();
-        boolean isRefused = isClosed && runs.stream().noneMatch(run -> run.thread() == thread);
-        return isRefused ? Optional.empty() : Optional.of(add(job, thread, Optional.empty()));
+        if (isClosed && runs.stream().noneMatch(run -> run.thread() == thread)) {
+            return Optional.empty();
+        }
+        TickAttempts timer = timers.get(thread);
+        lock.stopWhen(() -> timer == null ? areTimersStopped : timer.jobAsksForStop());
+        return Optional.of(add(lock.name(), thread, Optional.empty(), () -> timer != null && timer.wasInterrupted()));
     }
 
     /** It is logged apart from the finding, because a node that stops lists no findings. */
-    private void tellLoss(String job, long tick) {
+    private void tellLoss(Grant lock, long tick) {
         Finding finding = FindingCode.JOB_LOST_LOCK.finding(
-                job, "the job '" + job + "' has lost its lock while it ran for its tick " + tick);
+                lock.name(),
+                "the job '" + lock.name() + "' has lost its lock while it ran for its tick " + TickText.of(tick)
+                        + " in '" + lock.label() + "'");
         LOG.warn("Node {}: {}", calls.port().status().self(), finding);
         calls.port().happened(finding);
     }
 
     /** Begins the thread of a timer; empty if the node closes. */
-    synchronized Optional<Run> begin(String job, Thread thread, Runnable stopTimer) {
-        return areTimersStopped ? Optional.empty() : Optional.of(add(job, thread, Optional.of(stopTimer)));
+    synchronized Optional<Run> begin(String job, Thread thread, TickAttempts timer) {
+        if (areTimersStopped) {
+            return Optional.empty();
+        }
+        timers.put(thread, timer);
+        return Optional.of(add(job, thread, Optional.of(timer), timer::wasInterrupted));
     }
 
-    private Run add(String job, Thread thread, Optional<Runnable> stopTimer) {
-        Run run = new Run(job, thread, stopTimer, new CompletableFuture<>(), new CompletableFuture<>());
+    private Run add(String job, Thread thread, Optional<TickAttempts> timer, BooleanSupplier wasInterrupted) {
+        Run run = new Run(job, thread, timer, wasInterrupted, new CompletableFuture<>(), new CompletableFuture<>());
         runs.add(run);
         return run;
     }
@@ -95,6 +112,9 @@ public final class RunningJobs {
     void end(Run run) {
         synchronized (this) {
             runs.remove(run);
+            if (run.timer().isPresent()) {
+                timers.remove(run.thread());
+            }
         }
         run.returned().complete(null);
         run.ended().complete(null);
@@ -111,7 +131,7 @@ public final class RunningJobs {
     }
 
     /**
-     * Stops the timers, and waits for the running jobs. A later call doesn't wait for the same jobs again.
+     * Stops the timers, tells the running jobs, and waits for them. A later call doesn't wait for the same jobs again.
      *
      * @param longest the most time for all of it
      * @param closeConsumers waits for the handlers meanwhile. They may begin jobs until it returns
@@ -120,7 +140,7 @@ public final class RunningJobs {
         Platform platform = calls.platform();
         long began = platform.nanos();
         for (Run run : stopTimers()) {
-            run.stopTimer().ifPresent(Runnable::run);
+            run.timer().ifPresent(TickAttempts::stop);
             if (run.thread() == Thread.currentThread()) {
                 // A job that closes its own node can't return before the close does.
                 end(run);
@@ -135,8 +155,8 @@ public final class RunningJobs {
         for (Run run : open) {
             if (run.returned().isDone()) {
                 awaited.add(run);
-            } else if (run.stopTimer().isPresent()) {
-                run.thread().interrupt();
+            } else if (run.timer().isPresent()) {
+                run.timer().get().interrupt(run.thread());
                 awaited.add(run);
             }
         }
@@ -145,8 +165,8 @@ public final class RunningJobs {
                 .map(Run::job)
                 .distinct()
                 .forEach(job -> LOG.warn(
-                        "Node {} stops although its job '{}' still runs; let the job return sooner, or let it send a"
-                                + " message for long work",
+                        "Node {} stops although its job '{}' still runs; let the job throw when its lock's"
+                                + " isStopRequested() is true, or let it send a message for long work",
                         calls.port().status().self(),
                         job));
         await(awaited, Run::ended, Math.min(lastStepsNanos, longest.toNanos() - (platform.nanos() - began)));

@@ -11,6 +11,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds the times at which a job is due, and hands each to {@link TickAttempts}. It has a thread only while a tick is
@@ -18,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class ScheduleTimer implements JobTimer {
+    private static final Logger LOG = LoggerFactory.getLogger(JobTimer.class);
+
     /** The wall clock may be set, and timers stand still while the machine is suspended. So it is read this often. */
     private static final Duration LOOK = Duration.ofSeconds(1);
 
@@ -54,6 +58,29 @@ final class ScheduleTimer implements JobTimer {
         this.mustCatchUp = attempts.isUntilDone();
         this.plannedAt = now();
         this.due = next(schedule, plannedAt);
+        due.ifPresent(first -> warnIfMoving(name, schedule, first));
+    }
+
+    /** Such a rule works in a single process, so it is not refused. */
+    private static void warnIfMoving(String name, Schedule schedule, Instant first) {
+        Instant before = first.minusMillis(1);
+        String answer;
+        try {
+            Instant again = schedule.next(before);
+            if (first.equals(again)) {
+                return;
+            }
+            answer = String.valueOf(again);
+        } catch (RuntimeException | Error failed) {
+            answer = failed.toString();
+        }
+        LOG.warn(
+                "The schedule of the job '{}' has the first tick {}, but gives {} after {}. If its times depend on when"
+                        + " it is asked, every process runs the job; use fixed times, such as Schedule.every",
+                name,
+                first,
+                answer,
+                before);
     }
 
     private static Optional<Instant> next(Schedule schedule, Instant after) {
@@ -107,7 +134,7 @@ final class ScheduleTimer implements JobTimer {
             }
         });
         Platform.preferLoader(next, loader);
-        Optional<RunningJobs.Run> run = jobs.begin(name, next, attempts::stop);
+        Optional<RunningJobs.Run> run = jobs.begin(name, next, attempts);
         if (run.isEmpty()) {
             ended.complete(null);
             return;
@@ -162,7 +189,7 @@ final class ScheduleTimer implements JobTimer {
             if (isDue(plannedAt)) {
                 due = plan(plannedAt);
             } else {
-                attempts.run(tick, due);
+                attempts.run(tick, due, schedule);
             }
         }
     }
@@ -198,7 +225,7 @@ final class ScheduleTimer implements JobTimer {
         var unused = end();
         if (thread().filter(own -> own == Thread.currentThread()).isEmpty()
                 && !platform.awaitUninterruptibly(ended, RunningJobs.CLOSE_TIMEOUT.toNanos())) {
-            thread().ifPresent(Thread::interrupt);
+            thread().ifPresent(attempts::interrupt);
             platform.awaitUninterruptibly(ended, RunningJobs.LAST_STEPS.toNanos());
             // A later close doesn't wait again for a job that ignores its interrupt.
             ended.complete(null);

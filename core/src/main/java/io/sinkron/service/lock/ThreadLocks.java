@@ -1,5 +1,6 @@
 package io.sinkron.service.lock;
 
+import io.sinkron.CancelledException;
 import io.sinkron.Refusal;
 import io.sinkron.SinkronException;
 import io.sinkron.UnavailableException;
@@ -151,6 +152,9 @@ abstract class ThreadLocks implements LockOperations {
         boolean mustCount = false;
         try {
             job.accept(lock);
+            if (isUntilDone && run.wasInterrupted().getAsBoolean()) {
+                throw new CancelledException(new Refusal.Cancelled());
+            }
             mustCount = isUntilDone;
         } finally {
             run.returned().complete(null);

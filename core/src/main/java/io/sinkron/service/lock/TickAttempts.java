@@ -6,12 +6,14 @@ import io.sinkron.IndeterminateException;
 import io.sinkron.SinkronException;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.NodeStatus;
+import io.sinkron.common.TickText;
 import io.sinkron.lock.JobTimer;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockOperations;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockTimeoutException;
 import io.sinkron.lock.NotHolderException;
+import io.sinkron.lock.Schedule;
 import io.sinkron.lock.SessionExpiredException;
 import io.sinkron.machine.lock.LockAnswer.Ticks;
 import io.sinkron.machine.lock.LockCommand;
@@ -25,6 +27,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -68,12 +71,33 @@ final class TickAttempts {
     /** Whether the last call has begun the job. */
     private boolean hasBegun;
 
+    /** Watches the job that is running; null between two runs. */
+    private @Nullable OverdueTicks running;
+
+    /** Whether a close has interrupted the job before it returned. */
+    private volatile boolean wasInterrupted;
+
+    /** Whether the job asks for a stop. If it never does, its exception during a close is a failure like any other. */
+    private volatile boolean canHandOver;
+
+    /** Leaves the tick of {@code runUntilDone} unused, after a close has ended its job. */
+    private static final class JobStopped extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        JobStopped(String how) {
+            super(how, null, false, false);
+        }
+    }
+
     /** Carries what a job has thrown through the call that runs it. */
     private static final class JobFailed extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        JobFailed(Throwable thrown) {
+        final String holder;
+
+        JobFailed(String holder, Throwable thrown) {
             super(null, thrown, false, false);
+            this.holder = holder;
         }
     }
 
@@ -101,7 +125,28 @@ final class TickAttempts {
         }
     }
 
+    /** Answers the job's {@link LockHandle#isStopRequested}. */
+    boolean jobAsksForStop() {
+        canHandOver = true;
+        return isStopped();
+    }
+
+    /** Interrupts the thread of a timer that has stopped. A job that has not returned yet is then not done. */
+    synchronized void interrupt(Thread thread) {
+        if (running != null) {
+            wasInterrupted = true;
+        }
+        thread.interrupt();
+    }
+
+    boolean wasInterrupted() {
+        return wasInterrupted;
+    }
+
     private synchronized void endWait() {
+        if (running != null) {
+            running.end();
+        }
         if (asking == null) {
             return;
         }
@@ -155,21 +200,26 @@ final class TickAttempts {
     }
 
     /** Returns when the tick has run here or elsewhere, or is given up. */
-    void run(Instant tick, Optional<Instant> following) {
+    void run(Instant tick, Optional<Instant> following, Schedule schedule) {
+        Consumer<LockHandle> work = lock -> work(tick, following, schedule, (Grant) lock);
         Duration retryPause = FIRST_RETRY_PAUSE;
         while (!isAhead(tick)) {
             hasBegun = false;
             try {
                 LockRequest request = LockRequest.exclusive(name).maxWait(until(following, LockRequest.MAX_WAIT));
                 ask(() -> isUntilDone
-                                ? locks.runUntilDone(request, tick.toEpochMilli(), lock -> work(tick, lock))
-                                : locks.runOnce(request, tick.toEpochMilli(), lock -> work(tick, lock)))
+                                ? locks.runUntilDone(request, tick.toEpochMilli(), work)
+                                : locks.runOnce(request, tick.toEpochMilli(), work))
                         // A schedule without a following tick may have failed, which this run doesn't mend.
                         .filter(hasRun -> hasRun && following.isPresent())
                         .ifPresent(hasRun -> calls.port().resolved(FindingCode.JOB_FAILED, name));
                 return;
+            } catch (JobStopped unfinished) {
+                logStop(tick, unfinished);
+                return;
             } catch (JobFailed failed) {
-                report("has failed for its tick " + tick + ": " + failed.getCause(), failed.getCause());
+                String run = TickText.of(tick.toEpochMilli()) + " in '" + failed.holder + "'";
+                report("has failed for its tick " + run + ": " + failed.getCause(), failed.getCause());
                 if (!isUntilDone || !pause(retryPause, following)) {
                     return;
                 }
@@ -181,7 +231,7 @@ final class TickAttempts {
             } catch (SinkronException | IllegalArgumentException failed) {
                 if (!mayPass(failed) || !pause(hasBegun ? retryPause : OUTAGE_PAUSE, following)) {
                     if (!isStopped()) {
-                        report("skips its tick " + tick + " at this node: " + failed.getMessage(), null);
+                        report("skips its tick " + TickText.of(tick.toEpochMilli()) + " at this node: " + failed.getMessage(), null);
                     }
                     return;
                 }
@@ -192,13 +242,47 @@ final class TickAttempts {
         }
     }
 
-    private void work(Instant tick, LockHandle lock) {
-        answered();
+    private void work(Instant tick, Optional<Instant> following, Schedule schedule, Grant lock) {
+        if (isUntilDone) {
+            new FirstTick(calls, lock, tick.toEpochMilli()).recordIfFirst();
+            if (!lock.isValid()) {
+                throw Claims.lost(name, "the job has not begun");
+            }
+        }
+        OverdueTicks overdue = new OverdueTicks(calls, locks, schedule, lock);
+        synchronized (this) {
+            answered();
+            running = overdue;
+            following.filter(next -> !isStopped()).ifPresent(overdue::watch);
+        }
         hasBegun = true;
         try {
             job.run(tick, lock);
         } catch (Throwable thrown) {
-            throw new JobFailed(thrown);
+            if ((canHandOver && isStopped()) || (isUntilDone && wasInterrupted)) {
+                throw new JobStopped("it has stopped for a close, with " + thrown);
+            }
+            throw new JobFailed(lock.label(), thrown);
+        } finally {
+            synchronized (this) {
+                running = null;
+            }
+            overdue.close();
+        }
+        if (wasInterrupted) {
+            throw new JobStopped("a close has interrupted it");
+        }
+    }
+
+    private void logStop(Instant tick, JobStopped how) {
+        if (isUntilDone) {
+            LOG.info("The job '{}' hands its tick {} over: {}", name, tick, how.getMessage());
+        } else {
+            LOG.warn(
+                    "The job '{}' may not have finished its tick {}, which is not repeated: {}. Check its results",
+                    name,
+                    tick,
+                    how.getMessage());
         }
     }
 
@@ -227,7 +311,8 @@ final class TickAttempts {
         Instant median = Instant.ofEpochMilli(clocks[clocks.length / 2]);
         boolean isAhead = tick.isAfter(median.plus(MAX_LEAD));
         if (isAhead) {
-            report("skips its tick " + tick + " at this node, whose clock is ahead: the members' show " + median, null);
+            String cause = "whose clock is ahead: the members' show " + median;
+            report("skips its tick " + TickText.of(tick.toEpochMilli()) + " at this node, " + cause, null);
         }
         return isAhead;
     }

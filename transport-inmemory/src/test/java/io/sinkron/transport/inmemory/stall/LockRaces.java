@@ -56,7 +56,8 @@ final class LockRaces {
                 new Story("runOnce against a later tick", race -> runningOnce(race, 2)),
                 new Story("runUntilDone against a job that fails", race -> runningUntilDone(race, false)),
                 new Story("runUntilDone against a forced release", race -> runningUntilDone(race, true)),
-                new Story("schedule", LockRaces::scheduling));
+                new Story("schedule", LockRaces::scheduling),
+                new Story("scheduleUntilDone for the first time", LockRaces::schedulingFirstTick));
     }
 
     private static LockRequest request(Race race, Duration wait) {
@@ -249,6 +250,41 @@ final class LockRaces {
         race.check = node -> {
             timer.get().close();
             assertEquals(1, runs.size(), runs::toString);
+        };
+    }
+
+    /** The record of a first run may come late. It must not replace the tick that the rival has used meanwhile. */
+    private static void schedulingFirstTick(Race race) {
+        String job = request(race, BRIEF).lock();
+        AtomicReference<Instant> due = new AtomicReference<>();
+        CompletableFuture<Void> ran = new CompletableFuture<>();
+        List<String> runs = new ArrayList<>();
+        AtomicReference<JobTimer> timer = new AtomicReference<>();
+        race.call = node -> {
+            timer.set(node.locks()
+                    .scheduleUntilDone(
+                            job,
+                            after -> {
+                                due.compareAndSet(null, after.plusMillis(1));
+                                return after.isBefore(due.get()) ? due.get() : null;
+                            },
+                            (tick, lock) -> {
+                                runs.add(lock.isValid() ? "the timer" : "no holder");
+                                ran.complete(null);
+                            }));
+            race.await(ran);
+        };
+        race.rival = node -> runAtOnce(race, node, due, () -> {
+            runs.add("the rival");
+            ran.complete(null);
+        });
+        race.check = node -> {
+            timer.get().close();
+            assertTrue(!runs.isEmpty() && !runs.contains("no holder"), runs::toString);
+            if (runs.contains("the rival")) {
+                runAtOnce(race, node, due, () -> runs.add("the check"));
+                assertEquals("the rival", runs.get(runs.size() - 1), runs::toString);
+            }
         };
     }
 
