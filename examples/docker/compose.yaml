@@ -8,7 +8,7 @@ x-node: &node
   pull_policy: never
   restart: unless-stopped
   # Draining takes a few seconds: end what is being handled, write dirty cache lines back.
-  stop_grace_period: 30s
+  stop_grace_period: 40s
   networks: [sinkron]
   read_only: true
   tmpfs: [/tmp]

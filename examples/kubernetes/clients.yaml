@@ -38,7 +38,7 @@ spec:
       labels: {app: web}
     spec:
       # A client that stops releases its locks and gives its messages back first.
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 45
       # Kubernetes would add variables such as SINKRON_HTTP_PORT, which look like options.
       enableServiceLinks: false
       securityContext:

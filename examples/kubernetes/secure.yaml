@@ -72,7 +72,7 @@ spec:
       labels: {app: sinkron}
     spec:
       # A node that stops hands its work over first.
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 45
       # Kubernetes would add variables such as SINKRON_HTTP_PORT, which look like options.
       enableServiceLinks: false
       affinity:

@@ -158,7 +158,7 @@ class KubernetesManifestTest {
         int grace = specs.get(workload)
                 .at("/template/spec/terminationGracePeriodSeconds")
                 .asInt();
-        assertTrue(pause.get(1).asInt() >= 2 && grace - pause.get(1).asInt() >= 20, pause::toString);
+        assertTrue(pause.get(1).asInt() >= 2 && grace - pause.get(1).asInt() >= 40, pause::toString);
     }
 
     @Test
