@@ -110,6 +110,7 @@
     <archunit.version>1.4.2</archunit.version>
     <embedded-redis.version>1.4.4</embedded-redis.version>
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
+    <cron-utils.version>9.2.1</cron-utils.version>
     <pitest.version>1.30.2</pitest.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jmh.version>1.37</jmh.version>
@@ -262,6 +263,11 @@
         <groupId>com.github.codemonstur</groupId>
         <artifactId>embedded-redis</artifactId>
         <version>${embedded-redis.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.cronutils</groupId>
+        <artifactId>cron-utils</artifactId>
+        <version>${cron-utils.version}</version>
       </dependency>
       <dependency>
         <groupId>com.networknt</groupId>
