@@ -31,7 +31,8 @@ public final class CurrentLock {
     }
 
     private CurrentLock(LockHandle handle, String owner, @Nullable CurrentLock outer) {
-        this.handle = handle;
+        // A @WithLock method within a job hides the job's lock, so its own must tell of the stop.
+        this.handle = outer != null && outer.handle instanceof JobLock job ? job.around(handle) : handle;
         this.owner = owner;
         this.outer = outer;
     }

@@ -43,13 +43,28 @@ record JobAttempts(String counter, int most, Duration pause) {
 
     /** Counts an attempt, under the job's lock. Returns its number from 1; empty if the tick has had all. */
     OptionalInt next(LockService locks, long tickMillis) {
-        LockRequest request = LockRequest.exclusive(counter).maxWait(CallOptions.DEFAULT.timeout());
         for (int attempt = 1; attempt <= most; attempt++) {
-            if (locks.runOnce(request, tickMillis * LIMIT + attempt, lock -> {})) {
+            if (count(locks, tickMillis, attempt)) {
                 return OptionalInt.of(attempt);
             }
         }
         return OptionalInt.empty();
+    }
+
+    private boolean count(LockService locks, long tickMillis, int attempt) {
+        LockRequest request = LockRequest.exclusive(counter).maxWait(CallOptions.DEFAULT.timeout());
+        return locks.runOnce(request, tickMillis * LIMIT + attempt, lock -> {});
+    }
+
+    /**
+     * Takes the latest attempt back, under the job's lock. Ticks only grow, so the count is deleted and written again.
+     * An instance that dies in between leaves the tick all its attempts.
+     */
+    void giveBack(LockService locks, long tickMillis, int attempt) {
+        locks.administration().forgetTick(counter);
+        if (attempt > 1) {
+            count(locks, tickMillis, attempt - 1);
+        }
     }
 
     /** Removes the count of a tick that is over. If that fails, the next tick replaces it. */

@@ -48,6 +48,12 @@ public @interface RunOnce {
      * repeatable. The calls of the other instances wait meanwhile, until the tick is done or the next one is due, so give
      * the scheduler a thread for each such job ({@code spring.task.scheduling.pool.size}).
      *
+     * <p>A long job asks {@code CurrentLock.get().isStopRequested()} between its steps, which is true as soon as the
+     * application begins to shut down. It then hands over by throwing: the call returns, no attempt is used, and a
+     * waiting instance goes on at once. Exclude that exception from {@code @Retryable} and its recovery. A job that the
+     * shutdown interrupts hands over too, unless it clears the interrupt and returns. An instance that has started after
+     * the tick of a {@code cron} takes over only if the application calls the method.
+     *
      * @return whether a tick counts only when its job has returned, or has had all its attempts
      * @see LockOperations#runUntilDone
      */

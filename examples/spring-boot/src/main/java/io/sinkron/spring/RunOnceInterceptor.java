@@ -17,6 +17,7 @@ import java.util.Locale;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.aopalliance.aop.Advice;
@@ -29,6 +30,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 
 /** Runs {@link RunOnce} methods, and logs and counts how each call ends. */
 @NullMarked
@@ -46,11 +48,16 @@ final class RunOnceInterceptor implements MethodInterceptor {
     private final Clock clock;
     private final Observations observations;
     private final Function<MethodInvocation, ScheduledJob> jobs;
+    private final OverdueJobs overdue;
+
+    /** True from the first step of the context's close on, before any listener or bean is stopped. */
+    private final BooleanSupplier isClosing;
 
     /** The names are the values of the tag {@code outcome}. */
     private enum Outcome {
         RAN,
         FAILED,
+        STOPPED,
         TAKEN,
         BUSY,
         AHEAD,
@@ -62,6 +69,8 @@ final class RunOnceInterceptor implements MethodInterceptor {
         this.clock = clock;
         this.observations = new Observations(context);
         this.jobs = AnnotatedMethod.byCall(RunOnce.class, AttributeResolver.of(context), ScheduledJob::of);
+        this.overdue = new OverdueJobs(clock);
+        this.isClosing = () -> context instanceof ConfigurableApplicationContext own && own.isClosed();
     }
 
     /** Spring puts its retries outside of all other advice, where each further attempt would find the tick used. */
@@ -94,7 +103,7 @@ final class RunOnceInterceptor implements MethodInterceptor {
         return null;
     }
 
-    /** Leaves a tick unused after an attempt that has failed. */
+    /** Leaves a tick unused after an attempt that has failed or stopped. */
     private static final class Unfinished extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -131,7 +140,7 @@ final class RunOnceInterceptor implements MethodInterceptor {
                     attempt();
                     break;
                 } catch (Unfinished again) {
-                    if (Thread.currentThread().isInterrupted()) {
+                    if (outcome == Outcome.STOPPED || Thread.currentThread().isInterrupted()) {
                         break;
                     }
                     renewPatience();
@@ -197,7 +206,7 @@ final class RunOnceInterceptor implements MethodInterceptor {
             }
         }
 
-        /** Returns normally after the last attempt, however that ends, so that the tick counts. */
+        /** Returns normally after the last attempt, even if it fails, so that the tick counts. */
         private void runCounted(LockService locks, LockHandle lock, JobAttempts attempts) {
             OptionalInt attempt = attempts.next(locks, tick.toEpochMilli());
             if (attempt.isEmpty()) {
@@ -207,11 +216,36 @@ final class RunOnceInterceptor implements MethodInterceptor {
             }
             boolean isLast = attempt.getAsInt() == attempts.most();
             proceed(lock, "in attempt " + attempt.getAsInt() + " of " + attempts.most() + " for its tick " + tick);
+            if (outcome == Outcome.STOPPED) {
+                handOver(locks, lock, attempts, attempt.getAsInt());
+                throw new Unfinished();
+            }
             renewPatience();
             if (thrown != null && !isLast) {
                 // The lock is kept meanwhile, or the waiting instances would use up the attempts at once.
                 pause(attempts.pause());
                 throw new Unfinished();
+            }
+        }
+
+        private void handOver(LockService locks, LockHandle lock, JobAttempts attempts, int attempt) {
+            boolean wasInterrupted = Thread.interrupted() || thrown instanceof InterruptedException;
+            try {
+                CurrentLock.checkHeld(lock);
+                attempts.giveBack(locks, tick.toEpochMilli(), attempt);
+                if (locks.administration().status(job).waiters().isEmpty()) {
+                    LOG.warn(
+                            "Job '{}' hands its tick {} over, but no instance waits for it. Call the method before the"
+                                    + " next tick is due",
+                            job,
+                            tick);
+                }
+            } catch (SinkronException failed) {
+                LOG.warn("Job '{}' may have used an attempt for its tick {}: {}", job, tick, failed.getMessage());
+            } finally {
+                if (wasInterrupted) {
+                    Thread.currentThread().interrupt();
+                }
             }
         }
 
@@ -234,16 +268,46 @@ final class RunOnceInterceptor implements MethodInterceptor {
         /** @param consequence ends the line that logs a failure */
         private void proceed(LockHandle lock, String consequence) {
             long began = System.nanoTime();
+            JobLock jobLock = new JobLock(lock, isClosing);
+            Runnable endWatch = overdue.watch(node.get().locks(), schedule, lock, tick.toEpochMilli());
+            Throwable failure = null;
             try {
-                CurrentLock.proceed(call, lock, CurrentLock.owner());
+                CurrentLock.proceed(call, jobLock, CurrentLock.owner());
+            } catch (Throwable failed) {
+                failure = failed;
+            }
+            boolean isInterrupted = Thread.currentThread().isInterrupted() || isInterrupt(failure);
+            endWatch.run();
+            thrown = failure;
+            if (failure != null && jobLock.wasAsked() && jobLock.isStopRequested()) {
+                stopped("it has stopped for the shutdown, with " + failure);
+                // The scheduler would log the exception as an error. A job around this one must not count as done.
+                thrown = CurrentLock.isPresent() ? failure : null;
+            } else if (isInterrupted
+                    && isClosing.getAsBoolean()
+                    && (failure == null || schedule.attempts().isPresent())) {
+                stopped("the shutdown has interrupted it");
+            } else if (failure != null) {
+                outcome = Outcome.FAILED;
+                LOG.warn("Job '{}' has failed, {}: {}", job, consequence, failure.toString());
+            } else {
                 outcome = Outcome.RAN;
-                thrown = null;
                 long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
                 LOG.info("Job '{}' has run for its tick {} in {} ms", job, tick, millis);
-            } catch (Throwable failed) {
-                outcome = Outcome.FAILED;
-                thrown = failed;
-                LOG.warn("Job '{}' has failed, {}: {}", job, consequence, failed.toString());
+            }
+        }
+
+        private boolean isInterrupt(@Nullable Throwable failure) {
+            return failure != null
+                    && (failure instanceof InterruptedException || failure.getCause() instanceof InterruptedException);
+        }
+
+        private void stopped(String how) {
+            outcome = Outcome.STOPPED;
+            if (schedule.attempts().isPresent()) {
+                LOG.info("Job '{}' hands its tick {} over: {}", job, tick, how);
+            } else {
+                LOG.warn("Job '{}' may not have finished its tick {}, which is not repeated: {}", job, tick, how);
             }
         }
 

@@ -22,9 +22,11 @@ import org.springframework.util.StringUtils;
 /**
  * A {@link RunOnce} method and the ticks of its schedules. A tick is its time in milliseconds since 1970, so ticks go on
  * growing when a release changes the schedule.
+ *
+ * @param hasFixedDelay whether the next run is due only after the last one has ended, however long that takes
  */
 @NullMarked
-record ScheduledJob(String name, List<LongUnaryOperator> schedules, Optional<JobAttempts> attempts) {
+record ScheduledJob(String name, List<LongUnaryOperator> schedules, Optional<JobAttempts> attempts, boolean hasFixedDelay) {
     private static final long MAX_EARLY_MILLIS = 60_000;
 
     /** @throws IllegalStateException if the method or its annotations are wrong */
@@ -48,8 +50,16 @@ record ScheduledJob(String name, List<LongUnaryOperator> schedules, Optional<Job
                     schedules.stream()
                             .flatMap(schedule -> ticks(schedule, source).stream())
                             .toList(),
-                    JobAttempts.of(source, name));
+                    JobAttempts.of(source, name),
+                    schedules.stream()
+                            .anyMatch(schedule -> schedule.fixedDelay() >= 0
+                                    || !source.text(schedule.fixedDelayString()).isEmpty()));
         });
+    }
+
+    /** Whether a long run makes the job miss ticks. */
+    boolean hasFixedTimes() {
+        return !schedules.isEmpty() && !hasFixedDelay;
     }
 
     /** Returns the tick that a call at this time counts for. Without an enabled schedule, each call has its own. */
