@@ -60,6 +60,7 @@ module io.sinkron.core {
     exports io.sinkron.node.state to
             io.sinkron.transport.inmemory;
     exports io.sinkron.runtime to
+            io.sinkron.bucket4j,
             io.sinkron.transport.inmemory;
     exports io.sinkron.wal to
             io.sinkron.transport.inmemory;

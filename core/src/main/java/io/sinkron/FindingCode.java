@@ -194,6 +194,12 @@ public enum FindingCode {
             ERROR, "Start that member with more heap (-Xmx) or a greater state budget.", LOCKS, QUEUES, CACHES),
     /** Deduplication ids or idempotency keys were forgotten early, because they may take only a third of the budget. */
     IDS_FORGOTTEN(WARNING, "Shorten the deduplication window of busy queues, or raise the budget.", QUEUES),
+    /** Loads, writers, functions or listeners of a cache wait, because earlier ones occupy all their threads. */
+    CACHE_THREADS_BUSY(
+            WARNING,
+            "Find out why that code is slow. If more of it may run at once, give the cache an `executor` with more"
+                    + " threads.",
+            CACHES),
     /** The audit has found copies of a cache entry that differ. */
     CACHE_INCOHERENT(ERROR, "This is a defect of Sinkron: please report it with the message.", CACHES),
     /** A part of a node, or a member that was asked, did not tell its findings. So something may be wrong unseen. */

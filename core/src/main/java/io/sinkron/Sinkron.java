@@ -410,7 +410,7 @@ public final class Sinkron implements AutoCloseable {
         finishWork(patience.dividedBy(2));
         // Holders and leaders may still use the caches while they stop.
         sessions.close(Duration.ofNanos(Math.max(0, end - platform.nanos()) / 2));
-        caches.close();
+        caches.close(Duration.ofNanos(Math.max(0, end - platform.nanos()) / 2));
         if (isLeaving) {
             node.leaves();
             departure.remove(Duration.ofNanos(Math.max(0, end - platform.nanos())));

@@ -525,6 +525,11 @@ public final class CacheConfig<K, V> {
          * Runs the loader, the writer, listeners and the functions of computed updates, which may block there. A task that the executor refuses or doesn't begin in time runs on a spare thread,
          * so a busy or closed pool fails no call. Default: the node's ({@link Sinkron.Builder#callbacks}).
          *
+         * <p>If the node has no executor either, each of these four kinds of code runs 8 tasks of this cache at once, or
+         * twice as many as there are processors if that is more. The number grows up to fourfold while all of them wait
+         * for futures. With any executor, each kind has 64 spare threads. Further tasks wait, and the node reports
+         * {@link io.sinkron.FindingCode#CACHE_THREADS_BUSY}.
+         *
          * @param runner may be busy or shut down
          * @return this builder
          */
@@ -533,9 +538,10 @@ public final class CacheConfig<K, V> {
         }
 
         /**
-         * Bounds the time of calls without {@link CallOptions}. 1 ms to 11 minutes, default 5 s.
+         * Bounds the time of calls without {@link CallOptions}. 1 ms to 11 minutes, default 5 s. A read ends after this
+         * time even if its load goes on until the {@link #loadTimeout}.
          *
-         * @param longest 1 ms to 10 minutes
+         * @param longest 1 ms to 11 minutes
          * @return this builder
          */
         public Builder<K, V> timeout(Duration longest) {

@@ -8,11 +8,14 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>If the key is written while the loader runs, the written value stays. If it is removed, it is loaded again.
  *   <li>If only the time of the read ends, the load goes on, and its value is stored for later reads.
+ *   <li>If the node closes while the loader runs, the value isn't stored, and another node can load the key at once.
+ *   <li>A value above the cache's {@code maxStoredBytes} isn't kept. The readers that wait at one node share one load,
+ *       and the nodes load in turn.
  *   <li>An entry that the codec can't decode is loaded anew, with a warning in the log.
  *   <li>Loaded values share half of the cluster's budget. In Redis they share half of {@code maxmemory}, or half of the
  *       budget if Redis has no limit. When they need room, the cache that has most of them loses its oldest ones.
- *   <li>Once other data takes about three quarters of the room, loaded values aren't kept. Each reader then loads for
- *       itself.
+ *   <li>Once other data takes about three quarters of the room, loaded values aren't kept. A reader then waits for
+ *       no loader that is already running.
  *   <li>An update such as {@code merge} turns a loaded value into one that stays, as if it was put. {@link
  *       PutOptions#asLoaded} does the opposite for a value that you have loaded yourself.
  *   <li>After a failed {@linkplain CacheConfig.Builder#refreshAfter refresh}, the node logs a warning, and a read tries

@@ -81,6 +81,10 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      *
      * <p>The loader runs on the calling thread, so it sees that thread's transaction, security context and locks. That fits Spring's {@code Cache.get(key, Callable)}.
      *
+     * <p>An interrupt of that thread fails this call alone, and a waiting reader calls its own loader. A loader that throws
+     * or returns null counts as interrupted if the thread's interrupt flag is set, or an {@link InterruptedException} is
+     * among the causes. All readers share any other failure, also a socket's timeout and the {@code loadTimeout}.
+     *
      * @param loader may block; it is interrupted after {@link CacheConfig#loadTimeout}
      * @param key encodes to 1 to 512 bytes
      * @return the value; null if the loader returned null, which isn't stored

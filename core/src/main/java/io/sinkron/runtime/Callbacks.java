@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * submits to all others.
  */
 public final class Callbacks implements Executor {
-    /** The most spare threads of a node, and of each {@link #share}. If all of them are blocked, further tasks wait for one to become free. */
-    static final int MAX_SPARE_THREADS = 64;
+    /** The most spare threads of a node, and of each {@link #share}. Further tasks wait for one to become free. */
+    public static final int MAX_SPARE_THREADS = 64;
 
     /** The most tasks that wait for an executor that blocks its callers; further tasks go to spare threads at once. */
     static final int MAX_HANDOVERS = 65_536;
@@ -160,6 +160,11 @@ public final class Callbacks implements Executor {
         shared.fixed("alone", Integer.MAX_VALUE).execute(() -> perform(code));
     }
 
+    /** Runs a step of one of Sinkron's own adapters, which doesn't block, without the executor. */
+    void runForAdapter(Runnable step) {
+        shared.ordinary("adapters").execute(() -> perform(step));
+    }
+
     private void run(Piece piece) {
         if (handover == null) {
             hand(piece);
@@ -218,8 +223,10 @@ public final class Callbacks implements Executor {
         long now = platform.nanos();
         long last = warnedNanos.get();
         if (now - last >= WARN_NANOS && warnedNanos.compareAndSet(last, now)) {
-            LOG.warn(
-                    "{}: the callback executor {}; spare threads take over. Give the executor more threads", name, why);
+            String advice = executor instanceof Share
+                    ? "Give the cache an executor with more threads"
+                    : "Give the executor more threads";
+            LOG.warn("{}: the callback executor {}; spare threads take over. {}", name, why, advice);
         }
     }
 

@@ -3,6 +3,7 @@ package io.sinkron.runtime;
 import java.security.SecureRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
 import java.util.random.RandomGenerator;
 
@@ -71,10 +72,15 @@ public final class SystemPlatform extends Platform {
         return Math.max(super.callbackThreads(), 2 * Runtime.getRuntime().availableProcessors());
     }
 
-    /** Both {@link #await} and the waits of a {@link CompletableFuture} park with such a blocker. */
+    /**
+     * These are the waits for which a {@link ForkJoinPool} adds a thread: {@link #await}, those of a
+     * {@link CompletableFuture}, and those of a {@link Condition} without a time limit, on which other futures build.
+     */
     @Override
     boolean waitsForFuture(Thread thread) {
-        return LockSupport.getBlocker(thread) instanceof ForkJoinPool.ManagedBlocker;
+        Object blocker = LockSupport.getBlocker(thread);
+        return blocker instanceof ForkJoinPool.ManagedBlocker
+                || (blocker instanceof Condition && thread.getState() == Thread.State.WAITING);
     }
 
     @Override

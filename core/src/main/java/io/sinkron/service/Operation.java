@@ -49,6 +49,7 @@ public final class Operation<T extends @Nullable Object> {
 
     private final Port port;
     private final Callbacks callbacks;
+    private final long timeoutNanos;
     private final long deadlineNanos;
     private final Optional<String> idempotencyKey;
     private final @Nullable Consumer<T> giveBack;
@@ -69,6 +70,7 @@ public final class Operation<T extends @Nullable Object> {
             @Nullable Consumer<T> giveBack) {
         this.port = port;
         this.callbacks = callbacks;
+        this.timeoutNanos = timeoutNanos;
         this.deadlineNanos = callbacks.platform().nanos() + timeoutNanos;
         this.idempotencyKey = idempotencyKey;
         this.giveBack = giveBack;
@@ -77,6 +79,11 @@ public final class Operation<T extends @Nullable Object> {
     /** Returns the caller's idempotency key, which holds for all steps. */
     public Optional<String> idempotencyKey() {
         return idempotencyKey;
+    }
+
+    /** Returns the time from the beginning to the deadline. */
+    public long timeoutNanos() {
+        return timeoutNanos;
     }
 
     /** Returns the time until the deadline; negative after it. */

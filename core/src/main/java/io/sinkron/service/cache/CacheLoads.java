@@ -26,12 +26,16 @@ import io.sinkron.service.Operation;
 import io.sinkron.service.Refusals;
 import io.sinkron.service.cache.EntryFormat.Labelled;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +46,9 @@ import org.jspecify.annotations.Nullable;
  * absent before it ended.
  *
  * <p>Readers of this node join a load that hasn't called the loader yet. Later readers start another load, which waits
- * for the claim. A full cluster grants no claim, because that takes room: each load then runs by itself. Thread-safe.
+ * for the claim. Both get the loaded value directly, because the cache may not keep it.
+ *
+ * <p>A full cluster grants no claim, because that takes room: each load then runs by itself. Thread-safe.
  */
 @NullMarked
 final class CacheLoads<K, V> {
@@ -56,7 +62,10 @@ final class CacheLoads<K, V> {
     private static final int MAX_FAILURE_CHARACTERS = 200;
 
     private final CacheParts<K, V> parts;
-    private final ConcurrentHashMap<Bytes, CompletableFuture<End>> open = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Bytes, Load> open = new ConcurrentHashMap<>();
+
+    /** The claims that this node holds. */
+    private final ConcurrentHashMap<Bytes, Held> held = new ConcurrentHashMap<>();
 
     CacheLoads(CacheParts<K, V> parts) {
         this.parts = parts;
@@ -64,8 +73,12 @@ final class CacheLoads<K, V> {
 
     /** How a load ended. */
     sealed interface End {
-        /** The key has this value. */
-        record Found(Value value) implements End {}
+        /**
+         * The key has this value, or would have it if the cache had kept it.
+         *
+         * @param claimVersion the claim under which this node has loaded it; -1 if it was read
+         */
+        record Found(Value value, long claimVersion) implements End {}
 
         /** The load under this claim has brought no value; without a failure, the store has none. */
         record Nothing(long claimVersion, Optional<RuntimeException> failure) implements End {}
@@ -77,11 +90,20 @@ final class CacheLoads<K, V> {
     /**
      * A key that is to be loaded if it is absent.
      *
-     * @param thread runs the loader
+     * @param caller runs the loader; null if the cache's threads do
      * @param overtaken runs when the loader's value is dropped for another write
+     * @param isLoading tells whether the read waits for a loader, and not for the cluster
      */
     record Wanted<K, V>(
-            Labelled<K> key, CacheLoader<K, V> loader, ObjLongConsumer<Runnable> thread, Runnable overtaken) {}
+            Labelled<K> key,
+            CacheLoader<K, V> loader,
+            @Nullable CallingThread caller,
+            Runnable overtaken,
+            AtomicReference<BooleanSupplier> isLoading) {
+        Wanted(Labelled<K> key, CacheLoader<K, V> loader, @Nullable CallingThread caller, Runnable overtaken) {
+            this(key, loader, caller, overtaken, new AtomicReference<>(() -> false));
+        }
+    }
 
     /**
      * The loader's result.
@@ -106,26 +128,36 @@ final class CacheLoads<K, V> {
                         : CompletableFuture.completedFuture(end));
     }
 
-    private CompletableFuture<End> join(Operation<?> reader, Wanted<K, V> wanted, NoSuchKey absent) {
-        CompletableFuture<End> mine = new CompletableFuture<>();
-        CompletableFuture<End> joined = open.putIfAbsent(absent.key(), mine);
-        if (joined != null) {
-            // Another caller's result may have been overtaken before this call began. So a value is read, not handed
-            // over, and a load that had ended by then doesn't count.
-            return joined.thenApply(
-                    end -> end instanceof End.Nothing nothing && nothing.claimVersion() >= absent.version()
-                            ? end
-                            : new End.Again());
+    /** Returns the failure of a read whose time is over. */
+    RuntimeException tooLate(Operation<?> reader, Wanted<K, V> wanted) {
+        if (!Objects.requireNonNull(wanted.isLoading().get()).getAsBoolean()) {
+            return Operation.tooLate();
         }
-        var unused = new Load(reader, wanted, absent, mine).claim().whenComplete((end, error) -> {
+        return Refusals.exception(new Refusal.Unavailable(
+                "the read's timeout of " + Duration.ofNanos(reader.timeoutNanos()) + " has passed, but the load of the key "
+                        + wanted.key().label() + " of the cache '" + parts.config().name()
+                        + "' goes on, within its loadTimeout of " + parts.config().loadTimeout()
+                        + "; read again, or raise timeout",
+                1));
+    }
+
+    private CompletableFuture<End> join(Operation<?> reader, Wanted<K, V> wanted, NoSuchKey absent) {
+        Load mine = new Load(reader, wanted, absent);
+        Load joined = open.putIfAbsent(absent.key(), mine);
+        Load awaited = joined == null ? mine : joined;
+        wanted.isLoading().set(() -> awaited.waitsForLoader && !awaited.result.isDone());
+        if (joined != null) {
+            return joined.result.thenApply(end -> joined.answers(end, absent) ? end : new End.Again());
+        }
+        var unused = mine.claim().whenComplete((end, error) -> {
             open.remove(absent.key(), mine);
             if (error == null) {
-                mine.complete(end);
+                mine.result.complete(end);
             } else {
-                mine.completeExceptionally(Failures.cause(error));
+                mine.result.completeExceptionally(Failures.cause(error));
             }
         });
-        return mine;
+        return mine.result;
     }
 
     /** A load in progress. */
@@ -134,15 +166,18 @@ final class CacheLoads<K, V> {
         private final Wanted<K, V> wanted;
         private final Bytes line;
         private final long seenVersion;
-        private final CompletableFuture<End> joinable;
+        private final CompletableFuture<End> result = new CompletableFuture<>();
         private final Operation<?> call;
+        private volatile boolean waitsForLoader;
 
-        Load(Operation<?> reader, Wanted<K, V> wanted, NoSuchKey absent, CompletableFuture<End> joinable) {
+        /** Whether the loader brought nothing because its own caller gave up, which says nothing about the store. */
+        private volatile boolean isAbandoned;
+
+        Load(Operation<?> reader, Wanted<K, V> wanted, NoSuchKey absent) {
             this.reader = reader;
             this.wanted = wanted;
             this.line = absent.key();
             this.seenVersion = absent.version();
-            this.joinable = joinable;
             Duration longest = parts.config()
                     .loadTimeout()
                     .multipliedBy(2)
@@ -150,16 +185,26 @@ final class CacheLoads<K, V> {
             this.call = parts.lines().begin(longest);
         }
 
+        /**
+         * Whether the end of this load holds for a reader that has joined it. It does if that reader found the key absent
+         * before the claim ended. Any other result may have been overtaken before the reader's call began.
+         */
+        boolean answers(End end, NoSuchKey absent) {
+            return end instanceof End.Found found
+                    ? found.claimVersion() >= absent.version()
+                    : end instanceof End.Nothing nothing && !isAbandoned && nothing.claimVersion() >= absent.version();
+        }
+
         CompletableFuture<End> claim() {
+            waitsForLoader = false;
             long millis = parts.config().loadTimeout().plus(CLAIM_MARGIN).toMillis();
-            return parts.generation()
-                    .write(call, new Claim(line, millis, seenVersion))
-                    .thenCompose(this::claimed);
+            return parts.claims()
+                    .take(() -> parts.generation().write(call, new Claim(line, millis, seenVersion)), this::claimed);
         }
 
         private CompletableFuture<End> claimed(Answer answer) {
             if (answer instanceof Value value) {
-                return CompletableFuture.completedFuture(new End.Found(value));
+                return CompletableFuture.completedFuture(new End.Found(value, -1));
             }
             if (answer instanceof Outdated) {
                 return CompletableFuture.completedFuture(new End.Again());
@@ -169,19 +214,24 @@ final class CacheLoads<K, V> {
                         other.failure().isEmpty() ? Optional.empty() : Optional.of(failure(other.failure(), null));
                 return CompletableFuture.completedFuture(new End.Nothing(other.claimVersion(), failure));
             }
+            waitsForLoader = true;
             if (answer instanceof BeingLoaded elsewhere) {
                 return await(elsewhere);
             }
             Held claim = answer instanceof Refusal.StateFull
                     ? new Held(seenVersion, false)
                     : new Held(Refusals.expect(answer, Claimed.class).version(), true);
-            open.remove(line, joinable);
-            return run(claim);
+            if (claim.isGranted()) {
+                held.put(line, claim);
+            }
+            open.remove(line, this);
+            return run(claim).whenComplete((end, error) -> held.remove(line, claim));
         }
 
         /** Waits until the observed claim ends: its holder has loaded the value, released the claim, or died. */
         private CompletableFuture<End> await(BeingLoaded elsewhere) {
             Await await = new Await(line, elsewhere.version());
+            Held here = held.get(line);
             long began = parts.nanos();
             return parts.lines()
                     .ask(
@@ -190,21 +240,35 @@ final class CacheLoads<K, V> {
                             Duration.ofMillis(elsewhere.leftMillis()),
                             answer -> Refusals.expect(answer, Awaited.class))
                     .thenCompose(over -> {
+                        CompletableFuture<Optional<End>> storing =
+                                here != null && here.version() == elsewhere.version() ? here.storing : null;
+                        if (storing != null) {
+                            return storing.thenCompose(this::orClaim);
+                        }
                         // If this node has evicted its copy of the claim, no notification comes.
                         boolean isBlind = parts.nanos() - began < TimeUnit.MILLISECONDS.toNanos(1);
                         return isBlind ? parts.lines().pause(PAUSE_NANOS).thenCompose(later -> claim()) : claim();
                     });
         }
 
+        private CompletableFuture<End> orClaim(Optional<End> end) {
+            return end.isPresent() ? CompletableFuture.completedFuture(end.get()) : claim();
+        }
+
         @SuppressWarnings("FutureReturnValueIgnored") // thenCompose takes the inner future
         private CompletableFuture<End> run(Held claim) {
             long began = parts.nanos();
+            CallingThread caller = wanted.caller();
+            AtomicBoolean wasInterrupted = new AtomicBoolean();
             return TimedRun.on(
-                            parts.callbacks(),
-                            wanted.thread(),
-                            this::loaded,
+                            parts.threads().loads,
+                            caller == null ? parts.threads().loads::run : caller::run,
+                            () -> loaded(wasInterrupted),
                             parts.config().loadTimeout())
                     .handle((loaded, error) -> {
+                        waitsForLoader = false;
+                        // The interrupt of a timeout is not the caller's.
+                        isAbandoned = wasInterrupted.get() && !TimedRun.isTimeout(error);
                         parts.counters().loaded(parts.nanos() - began, error != null);
                         return error == null ? ended(claim, loaded) : failed(claim, Failures.cause(error));
                     })
@@ -212,9 +276,17 @@ final class CacheLoads<K, V> {
         }
 
         /** Runs on a thread of the application. */
-        private Loaded loaded() throws Exception {
+        private Loaded loaded(AtomicBoolean wasInterrupted) throws Exception {
             K key = wanted.key().key();
-            V value = wanted.loader().load(key);
+            CallingThread caller = wanted.caller();
+            V value;
+            try {
+                value = wanted.loader().load(key);
+            } catch (Exception | Error failed) {
+                wasInterrupted.set(caller != null && caller.wasInterrupted(failed));
+                throw failed;
+            }
+            wasInterrupted.set(value == null && caller != null && caller.wasInterrupted(null));
             try {
                 return new Loaded(value == null ? null : parts.format().encoded(key, value), null);
             } catch (SinkronException | BadRequestException unfit) {
@@ -232,8 +304,7 @@ final class CacheLoads<K, V> {
         private CompletableFuture<End> failed(Held claim, Throwable cause) {
             String reason = TimedRun.reason(cause);
             End end = new End.Nothing(claim.version(), Optional.of(failure(reason, cause)));
-            if (cause instanceof InterruptedException) {
-                // The loader's own caller has given up, which says nothing about the store.
+            if (isAbandoned || cause instanceof InterruptedException) {
                 return giveBack(claim, Optional.empty(), end);
             }
             parts.logIfUnseen(reader, "loader", cause);
@@ -249,16 +320,29 @@ final class CacheLoads<K, V> {
             }
             Bytes encoded = loaded.encoded();
             if (encoded == null) {
-                return giveBack(claim, Optional.of(""), new End.Nothing(claim.version(), Optional.empty()));
+                Optional<String> note = isAbandoned ? Optional.empty() : Optional.of("");
+                return giveBack(claim, note, new End.Nothing(claim.version(), Optional.empty()));
             }
+            // Set before the write, which wakes the later readers.
+            CompletableFuture<Optional<End>> storing = new CompletableFuture<>();
+            claim.storing = storing;
+            return store(claim, encoded)
+                    .whenComplete((end, error) -> storing.complete(error == null ? end : Optional.empty()))
+                    .thenCompose(this::orClaim);
+        }
+
+        /** Writes the loader's value. The result is empty if another write has overtaken the load. */
+        private CompletableFuture<Optional<End>> store(Held claim, Bytes encoded) {
             long now = parts.clusterMillis();
             EntryFormat.Stored stored = parts.format()
                     .stored(encoded, true, parts.config().timeToLive().toMillis(), now);
             long expires = stored.lineMillis() == 0 ? 0 : now + stored.lineMillis();
-            // If there is no room to store the value, the caller that loaded it still gets it.
-            End unkept = new End.Found(new Value(line, stored.bytes(), claim.version(), LineState.I, false, expires));
-            if (!claim.isGranted()) {
-                return CompletableFuture.completedFuture(unkept);
+            BiFunction<Long, LineState, End> found = (version, state) ->
+                    new End.Found(new Value(line, stored.bytes(), version, state, false, expires), claim.version());
+            // If there is no room to store the value, or the node has given the claim back, the readers still get it.
+            End unkept = found.apply(claim.version(), LineState.I);
+            if (!claim.isGranted() || parts.claims().isClosed()) {
+                return CompletableFuture.completedFuture(Optional.of(unkept));
             }
             Fulfil fulfil = new Fulfil(
                     line,
@@ -269,19 +353,18 @@ final class CacheLoads<K, V> {
             return parts.generation().write(closing(), fulfil).thenCompose(answer -> {
                 if (answer instanceof ClaimLost) {
                     wanted.overtaken().run();
-                    return claim();
+                    return CompletableFuture.completedFuture(Optional.empty());
                 }
                 if (answer instanceof Refusal.StateFull) {
-                    return giveBack(claim, Optional.empty(), unkept);
+                    return giveBack(claim, Optional.empty(), unkept).thenApply(Optional::of);
                 }
                 if (answer instanceof Outdated) {
                     // The read began before the cache was emptied, and counts as done before.
-                    Value earlier = new Value(line, stored.bytes(), claim.version(), LineState.M, false, expires);
-                    return giveBack(claim, Optional.empty(), new End.Found(earlier));
+                    End earlier = found.apply(claim.version(), LineState.M);
+                    return giveBack(claim, Optional.empty(), earlier).thenApply(Optional::of);
                 }
                 long version = Refusals.expect(answer, Written.class).version();
-                return CompletableFuture.completedFuture(
-                        new End.Found(new Value(line, stored.bytes(), version, LineState.M, false, expires)));
+                return CompletableFuture.completedFuture(Optional.of(found.apply(version, LineState.M)));
             });
         }
 
@@ -308,5 +391,24 @@ final class CacheLoads<K, V> {
     }
 
     /** The claim of a running load; if none was granted, the version at which the key was absent. */
-    private record Held(long version, boolean isGranted) {}
+    private static final class Held {
+        private final long version;
+        private final boolean isGranted;
+
+        /** The end of the load, if it brings its value; null until the loader has returned one. */
+        volatile @Nullable CompletableFuture<Optional<End>> storing;
+
+        Held(long version, boolean isGranted) {
+            this.version = version;
+            this.isGranted = isGranted;
+        }
+
+        long version() {
+            return version;
+        }
+
+        boolean isGranted() {
+            return isGranted;
+        }
+    }
 }

@@ -6,7 +6,6 @@ import io.sinkron.cache.CacheConfig;
 import io.sinkron.common.Arguments;
 import io.sinkron.machine.cache.CacheRequest.Update;
 import io.sinkron.machine.cache.CacheRequest.Updater;
-import io.sinkron.runtime.Callbacks;
 import io.sinkron.service.Operation;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -18,6 +17,7 @@ record CacheParts<K, V>(
         CacheConfig<K, V> config,
         LineCalls lines,
         CacheThreads threads,
+        LoadClaims claims,
         EntryLines generation,
         EntryFormat<K, V> format,
         UseCounters counters) {
@@ -27,11 +27,6 @@ record CacheParts<K, V>(
     private static final ThreadLocal<Entry> COMPUTED = new ThreadLocal<>();
 
     private record Entry(String cache, Bytes key) {}
-
-    /** Runs the loader. */
-    Callbacks callbacks() {
-        return threads.loads;
-    }
 
     /** The cluster's time, as near as this node knows; only once something was answered, for before that it knows nothing. */
     long clusterMillis() {

@@ -197,7 +197,7 @@ final class CacheReads<K, V> {
     CompletableFuture<?> loadIfAbsent(Operation<?> call, Labelled<K> key, Bytes bytes) {
         return find(
                 call,
-                parts.config().loader().map(loader -> new Wanted<>(key, loader, parts.callbacks()::run, () -> {})),
+                parts.config().loader().map(loader -> new Wanted<>(key, loader, null, () -> {})),
                 bytes,
                 true);
     }
@@ -257,14 +257,14 @@ final class CacheReads<K, V> {
                 return steps.apply(Optional.empty());
             }
             parts.checkNotComputing(bytes);
-            CallingThread caller = loadsHere ? new CallingThread(parts.callbacks()) : null;
+            CallingThread caller = loadsHere ? new CallingThread(parts.threads().loads) : null;
             CacheLoader<K, V> noted = absent -> {
                 hasLoaded = true;
                 return loader.get().load(absent);
             };
-            Wanted<K, V> wanted = new Wanted<>(
-                    Labelled.of(key), noted, loadsHere ? caller::run : parts.callbacks()::run, () -> hasLoaded = false);
-            CompletableFuture<Value> read = operation.inTime(steps.apply(Optional.of(wanted)), Operation::tooLate);
+            Wanted<K, V> wanted = new Wanted<>(Labelled.of(key), noted, caller, () -> hasLoaded = false);
+            CompletableFuture<Value> read =
+                    operation.inTime(steps.apply(Optional.of(wanted)), () -> loads.tooLate(call, wanted));
             if (loadsHere) {
                 read.whenComplete((value, error) -> caller.end());
                 caller.help();

@@ -70,8 +70,8 @@ final class CacheRefreshes<K, V> {
         Bytes claimed =
                 Bytes.utf8(CLAIMS + Long.toHexString(XxHash64.hash(read.key().array(), 0)));
         long millis = parts.config().loadTimeout().plus(CLAIM_MARGIN).toMillis();
-        var unused = ask(new Claim(claimed, millis, 0))
-                .thenCompose(answer -> {
+        var unused = parts.claims()
+                .take(() -> ask(new Claim(claimed, millis, 0)), answer -> {
                     if (answer instanceof Claimed claim) {
                         return refreshOrPause(key, read)
                                 .thenCompose(done -> ask(new Unclaim(claimed, claim.version())));
@@ -112,7 +112,7 @@ final class CacheRefreshes<K, V> {
 
     private CompletableFuture<Boolean> refresh(K key, Value old) {
         long began = parts.nanos();
-        return TimedRun.on(parts.callbacks(), () -> load(key), parts.config().loadTimeout())
+        return TimedRun.on(parts.threads().loads, () -> load(key), parts.config().loadTimeout())
                 .whenComplete((loaded, error) -> {
                     parts.counters().loaded(parts.nanos() - began, error != null);
                     if (error != null) {

@@ -1,15 +1,25 @@
 package io.sinkron.service.cache;
 
+import io.sinkron.FindingCode;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.runtime.Callbacks;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * Where one cache runs each kind of the application's code. Each kind has a share of the node's threads, so slow code
- * stops no other kind and no other cache. The bound of a share protects the store behind the cache. Thread-safe.
+ * stops no other kind and no other cache. The bound of a share protects the store behind the cache, and tasks that wait
+ * at it are a finding. Thread-safe.
  */
 @NullMarked
 final class CacheThreads {
+    /** The finding ends after a whole period without a waiting task, so that bursts don't fill the log. */
+    private static final long PERIOD_NANOS = Duration.ofSeconds(5).toNanos();
+
     /** Runs the loader, also for refreshes. */
     final Callbacks loads;
 
@@ -17,15 +27,80 @@ final class CacheThreads {
     final Callbacks functions;
     final Callbacks listeners;
 
+    /** Runs each {@link io.sinkron.runtime.AdapterFunction}, and never on an executor of the application. */
+    final Callbacks adapters;
+
+    private final String cache;
+    private final LineCalls lines;
+    private final Map<String, Callbacks> kinds = new LinkedHashMap<>();
+
+    /** The kinds whose tasks have waited at their bound in this period. */
+    private final Set<String> waited = new TreeSet<>();
+
+    private boolean isReported;
+    private boolean isClosed;
+
     CacheThreads(CacheConfig<?, ?> config, LineCalls lines) {
-        String cache = config.name();
+        this.cache = config.name();
+        this.lines = lines;
         Callbacks whole = config.executor()
-                .map(executor -> lines.callbacks().apart(cache, executor))
+                .map(executor -> lines.callbacks().apart(config.name(), executor))
                 .orElse(lines.callbacks());
         boolean usesExecutor = config.executor().isPresent() || whole.hasExecutorOfApplication();
-        this.loads = whole.share("loads of " + cache, usesExecutor, () -> {});
-        this.writers = whole.share("writers of " + cache, usesExecutor, () -> {});
-        this.functions = whole.share("functions of " + cache, usesExecutor, () -> {});
-        this.listeners = whole.share("listeners of " + cache, usesExecutor, () -> {});
+        this.loads = share(whole, "loads", usesExecutor);
+        this.writers = share(whole, "writers", usesExecutor);
+        this.functions = share(whole, "functions", usesExecutor);
+        this.listeners = share(whole, "listeners", usesExecutor);
+        this.adapters = whole.share("adapters of " + cache, false, () -> {});
+    }
+
+    private Callbacks share(Callbacks whole, String kind, boolean usesExecutor) {
+        Callbacks share = whole.share(kind + " of " + cache, usesExecutor, () -> waits(kind));
+        kinds.put(kind, share);
+        return share;
+    }
+
+    private synchronized void waits(String kind) {
+        if (isClosed || !waited.add(kind)) {
+            return;
+        }
+        String name = cache.isEmpty() ? "without a name" : "'" + cache + "'";
+        lines.port()
+                .happened(FindingCode.CACHE_THREADS_BUSY.finding(
+                        cache,
+                        String.join(" and ", waited) + " of the cache " + name
+                                + " wait, because earlier ones occupy their executor and all "
+                                + Callbacks.MAX_SPARE_THREADS + " of their spare threads"));
+        if (!isReported) {
+            isReported = true;
+            lines.platform().after(PERIOD_NANOS, this::endPeriod);
+        }
+    }
+
+    private synchronized void endPeriod() {
+        if (isClosed || waited.isEmpty()) {
+            resolve();
+            return;
+        }
+        waited.clear();
+        kinds.forEach((kind, share) -> {
+            if (share.isAtBound()) {
+                waits(kind);
+            }
+        });
+        lines.platform().after(PERIOD_NANOS, this::endPeriod);
+    }
+
+    private void resolve() {
+        if (isReported) {
+            isReported = false;
+            lines.port().resolved(FindingCode.CACHE_THREADS_BUSY, cache);
+        }
+    }
+
+    /** Ends the finding. Tasks still run. */
+    synchronized void close() {
+        isClosed = true;
+        resolve();
     }
 }

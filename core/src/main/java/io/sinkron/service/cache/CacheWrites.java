@@ -22,6 +22,7 @@ import io.sinkron.machine.cache.CacheRequest.Update;
 import io.sinkron.machine.cache.CacheRequest.Updater;
 import io.sinkron.machine.cache.CacheRequest.Updater.Change;
 import io.sinkron.machine.cache.CacheRequest.Updater.Present;
+import io.sinkron.runtime.Callbacks;
 import io.sinkron.service.Operation;
 import io.sinkron.service.Refusals;
 import io.sinkron.service.cache.EntryFormat.Labelled;
@@ -147,8 +148,8 @@ final class CacheWrites<K, V> {
 
     /** Has a function make the next value of what is there, null being nothing; answered with what the key has then. */
     CompletableFuture<Supplier<Optional<CacheEntry<V>>>> compute(
-            Operation<?> call, K key, PutOptions how, UnaryOperator<V> function) {
-        return computed(call, key, how, "compute", asking(call, key, how, function));
+            Operation<?> call, K key, PutOptions how, Callbacks threads, UnaryOperator<V> function) {
+        return computed(call, key, how, "compute", asking(call, key, how, threads, function));
     }
 
     /** As {@link #compute}, if the key is absent. */
@@ -207,6 +208,10 @@ final class CacheWrites<K, V> {
 
     /** Asks the application's function. */
     private Updater asking(Operation<?> call, K key, PutOptions how, UnaryOperator<V> function) {
+        return asking(call, key, how, parts.threads().functions, function);
+    }
+
+    private Updater asking(Operation<?> call, K key, PutOptions how, Callbacks threads, UnaryOperator<V> function) {
         Bytes bytes = parts.format().key(key);
         long ttlMillis = ttlMillis(how);
         Updater deciding = (present, clusterMillis) -> {
@@ -217,16 +222,14 @@ final class CacheWrites<K, V> {
             }
             return replacing(parts.format().encoded(key, next), how.isLoaded(), ttlMillis, clusterMillis);
         };
-        Change asking = new Change.Compute((present, clusterMillis, end) -> parts.threads()
-                .functions
-                .run(
-                        () -> {
-                            // The call has ended, so its result is not needed.
-                            if (!call.isOver()) {
-                                end.accept(decided(call, deciding, present, clusterMillis));
-                            }
-                        },
-                        parts.nanos() + beginNanos));
+        Change asking = new Change.Compute((present, clusterMillis, end) -> threads.run(
+                () -> {
+                    // The call has ended, so its result is not needed.
+                    if (!call.isOver()) {
+                        end.accept(decided(call, deciding, present, clusterMillis));
+                    }
+                },
+                parts.nanos() + beginNanos));
         return (present, clusterMillis) -> asking;
     }
 

@@ -15,7 +15,11 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class CallingThread {
+    /** A chain of causes may be a circle. */
+    private static final int MAX_CAUSES = 64;
+
     private final Callbacks callbacks;
+    private final Thread thread = Thread.currentThread();
     private final Deque<Runnable> given = new ArrayDeque<>();
     private final Signal change = new Signal();
     private boolean isOver;
@@ -38,6 +42,28 @@ final class CallingThread {
         } else {
             change.wakeAll();
         }
+    }
+
+    /**
+     * Whether code that has just ended on the current thread ran for this caller, and was interrupted. Libraries report
+     * that in exceptions of their own. An {@link java.io.InterruptedIOException} alone doesn't count, because a socket's
+     * timeout is one.
+     *
+     * @param thrown null if the code has returned
+     */
+    boolean wasInterrupted(@Nullable Throwable thrown) {
+        return thread.equals(Thread.currentThread()) && (thread.isInterrupted() || isFromInterrupt(thrown));
+    }
+
+    private static boolean isFromInterrupt(@Nullable Throwable thrown) {
+        Throwable cause = thrown;
+        for (int i = 0; cause != null && i < MAX_CAUSES; i++) {
+            if (cause instanceof InterruptedException) {
+                return true;
+            }
+            cause = cause.getCause();
+        }
+        return false;
     }
 
     /** The call has ended: its thread needn't wait any more. */

@@ -6,6 +6,7 @@ import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PartitionPolicy;
 import io.sinkron.common.Arguments;
 import io.sinkron.machine.cache.CacheOptions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -18,6 +19,7 @@ public final class NamedCaches {
     private final ChangeFeed feed;
     private final CacheOptions options;
     private final CacheCollector collector;
+    private final LoadClaims claims;
     private final Map<String, TypedCache<?, ?>> open = new HashMap<>();
 
     public NamedCaches(LineCalls lines, ChangeFeed feed, CacheOptions options) {
@@ -25,6 +27,7 @@ public final class NamedCaches {
         this.feed = feed;
         this.options = options;
         this.collector = CacheCollector.start(lines);
+        this.claims = new LoadClaims(lines);
     }
 
     /** The cache of this configuration's name; opens it if it isn't. */
@@ -42,7 +45,7 @@ public final class NamedCaches {
                         "partitionPolicy",
                         "the cache '" + config.name() + "' can serve stale values only if the node's cacheOptions do");
             }
-            TypedCache<K, V> cache = new TypedCache<>(config, options, lines, feed, collector, this::closed);
+            TypedCache<K, V> cache = new TypedCache<>(config, options, lines, feed, collector, claims, this::closed);
             open.put(config.name(), cache);
             return cache;
         }
@@ -61,8 +64,9 @@ public final class NamedCaches {
         open.remove(cache.name(), cache);
     }
 
-    /** The node stops. */
-    public void close() {
+    /** The node stops. Blocks for so long at most, to give back the claims of its loads. */
+    public void close(Duration patience) {
+        claims.close(patience);
         List<TypedCache<?, ?>> all;
         synchronized (this) {
             all = new ArrayList<>(open.values());

@@ -63,6 +63,11 @@ final class TimedRun<T> implements Runnable {
         return run.end;
     }
 
+    /** Whether a run has failed by its timeout, and not by an exception of its code. */
+    static boolean isTimeout(@Nullable Throwable failure) {
+        return failure instanceof Late;
+    }
+
     /** Returns a readable reason for a failed run. */
     static String reason(Throwable failure) {
         return failure instanceof Late late ? String.valueOf(late.getMessage()) : failure.toString();

@@ -26,6 +26,8 @@ import io.sinkron.machine.cache.CacheOptions;
 import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.cache.CacheRequest.CacheRegion;
 import io.sinkron.machine.cache.CacheStats;
+import io.sinkron.runtime.AdapterFunction;
+import io.sinkron.runtime.Callbacks;
 import io.sinkron.runtime.Failures;
 import io.sinkron.service.Blocking;
 import io.sinkron.service.Calls;
@@ -74,11 +76,13 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
             LineCalls lines,
             ChangeFeed feed,
             CacheCollector collector,
+            LoadClaims claims,
             Consumer<TypedCache<?, ?>> onClose) {
         this.parts = new CacheParts<>(
                 config,
                 lines,
                 new CacheThreads(config, lines),
+                claims,
                 config.name().isEmpty() ? new UnnamedLines(lines) : new CacheGeneration(config, lines, collector),
                 new EntryFormat<>(
                         config, lines.maxValueBytes(), () -> lines.status().level()),
@@ -260,7 +264,8 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
     @Override
     public CompletableFuture<Optional<CacheEntry<V>>> computeAsync(
             K key, BiFunction<? super K, ? super V, ? extends V> function, PutOptions how, CallOptions options) {
-        return call(options, call -> writes.compute(call, key, how, old -> function.apply(key, old)));
+        Callbacks threads = function instanceof AdapterFunction ? parts.threads().adapters : parts.threads().functions;
+        return call(options, call -> writes.compute(call, key, how, threads, old -> function.apply(key, old)));
     }
 
     @Override
@@ -433,6 +438,7 @@ final class TypedCache<K, V> implements CoherentCache<K, V> {
         isClosed = true;
         listeners.close();
         reads.close();
+        parts.threads().close();
         if (isNamed()) {
             parts.lines().remove(name());
         }
