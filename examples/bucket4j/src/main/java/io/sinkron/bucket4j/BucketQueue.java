@@ -9,6 +9,7 @@ import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.cache.ReadMode;
+import io.sinkron.runtime.AdapterFunction;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -75,7 +76,7 @@ final class BucketQueue<K> {
      * @param done completes when the cache has answered
      * @param end waits for that answer, takes the calls that it ends out of the queue, and returns their last steps
      */
-    record Step(CompletableFuture<?> done, Supplier<List<Runnable>> end) {}
+    record Step(CompletableFuture<?> done, Supplier<List<BucketCall.End>> end) {}
 
     /** Ends the function of a write so that nothing is written. */
     private static final class NotWritten extends RuntimeException {
@@ -115,13 +116,13 @@ final class BucketQueue<K> {
                 .toList();
     }
 
-    private synchronized List<Runnable> finish(Batch batch) {
+    private synchronized List<BucketCall.End> finish(Batch batch) {
         batch.ends.forEach(end -> calls.remove());
         return batch.ends;
     }
 
-    private synchronized List<Runnable> fail(int count, Throwable failure) {
-        List<Runnable> ends = new ArrayList<>();
+    private synchronized List<BucketCall.End> fail(int count, Throwable failure) {
+        List<BucketCall.End> ends = new ArrayList<>();
         while (ends.size() < count) {
             ends.add(calls.remove().failing(failure));
         }
@@ -165,16 +166,17 @@ final class BucketQueue<K> {
     private Step write(CallOptions options, long latestDeadlineNanos) {
         long life = lifeMillis;
         List<Batch> runs = new CopyOnWriteArrayList<>();
+        AdapterFunction<K, byte[]> function = (same, stored) -> {
+            Batch batch = rules.run(waiting(latestDeadlineNanos), stored);
+            if (batch.changed == null || !suits(life, batch.lifeMillis)) {
+                throw new NotWritten(batch);
+            }
+            runs.add(batch);
+            return batch.changed;
+        };
         CompletableFuture<Optional<CacheEntry<byte[]>>> written = cache.computeAsync(
                 key,
-                (same, stored) -> {
-                    Batch batch = rules.run(waiting(latestDeadlineNanos), stored);
-                    if (batch.changed == null || !suits(life, batch.lifeMillis)) {
-                        throw new NotWritten(batch);
-                    }
-                    runs.add(batch);
-                    return batch.changed;
-                },
+                function,
                 PutOptions.DEFAULT.timeToLive(Duration.ofMillis(life == Batch.FOR_EVER ? 0 : life)),
                 options);
         return new Step(written, () -> {
@@ -198,7 +200,7 @@ final class BucketQueue<K> {
                         new Refusal.OutcomeUnknown("the bucket was written, and has changed again before the answer")));
     }
 
-    private List<Runnable> failed(Throwable failure, List<Batch> runs) {
+    private List<BucketCall.End> failed(Throwable failure, List<Batch> runs) {
         if (failure.getCause() instanceof NotWritten unwritten) {
             needsReserve |= unwritten.batch.changed != null;
             expect(unwritten.batch);

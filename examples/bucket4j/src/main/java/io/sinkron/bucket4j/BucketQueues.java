@@ -1,6 +1,8 @@
 package io.sinkron.bucket4j;
 
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.runtime.Callbacks;
+import io.sinkron.runtime.RevocableFuture;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
@@ -10,13 +12,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the {@link BucketQueue} of a call, and a thread that takes its steps. A queue exists only while calls wait.
  *
  * <p>Of the blocked callers, the first in the queue takes the steps on its own thread, so they need no free thread of an
- * executor. Asynchronous calls have a queue of their own, whose steps follow each other as continuations. Thread-safe.
+ * executor. Asynchronous calls have a queue of their own, whose steps follow each other on the node's threads. An
+ * executor of the application gets only their results. Thread-safe.
  */
 final class BucketQueues<K> {
     /** Looks whether a continuation holds up the results behind it. */
@@ -48,7 +52,7 @@ final class BucketQueues<K> {
             }
         }
         while (!call.result.isDone()) {
-            place.queue().begin(call).end().get().forEach(Runnable::run);
+            place.queue().begin(call).end().get().forEach(BucketCall.End::run);
         }
         BucketCall<?> next = next(name);
         if (next != null) {
@@ -61,28 +65,53 @@ final class BucketQueues<K> {
         Name name = name(key, false);
         Place<K> place = enter(name, key, call);
         if (place.isFirst()) {
-            goOn(name, place.queue(), List.of());
+            deliver(goOn(name, place.queue(), List.of()));
         }
     }
 
-    /** Begins the next step, and only then ends the calls of the last one, because their continuations may block. */
-    private void goOn(Name name, BucketQueue<K> queue, List<Runnable> ended) {
-        Queue<Runnable> ends = new ConcurrentLinkedQueue<>(ended);
+    /** Begins the next step, and returns the calls to end. They come second, because continuations may block. */
+    private Queue<BucketCall.End> goOn(Name name, BucketQueue<K> queue, List<BucketCall.End> ended) {
+        Queue<BucketCall.End> ends = new ConcurrentLinkedQueue<>(ended);
         for (BucketCall<?> first = next(name); first != null; first = next(name)) {
             BucketQueue.Step step = queue.begin(first);
             if (!step.done().isDone()) {
-                var unused = step.done()
-                        .whenComplete((answer, failure) ->
-                                goOn(name, queue, step.end().get()));
+                after(step.done(), () -> goOn(name, queue, step.end().get()));
                 break;
             }
             ends.addAll(step.end().get());
         }
-        deliver(ends);
+        return ends;
+    }
+
+    /** Goes on when the cache has answered, and ends the calls that this returns. */
+    private static void after(CompletableFuture<?> answered, Supplier<Queue<BucketCall.End>> next) {
+        if (answered instanceof RevocableFuture<?> call && call.callbacks().hasExecutorOfApplication()) {
+            call.thenRunForAdapter(() -> deliverOn(call.callbacks(), next.get()));
+        } else {
+            var unused = answered.whenComplete((answer, failure) -> deliver(next.get()));
+        }
+    }
+
+    /**
+     * Ends calls on the application's executor, where their continuations belong. A thread that blocks on a result may
+     * be one of that executor, so a spare thread soon takes that call over.
+     */
+    private static void deliverOn(Callbacks callbacks, Queue<BucketCall.End> ends) {
+        List<BucketCall.End> all = List.copyOf(ends);
+        if (all.isEmpty()) {
+            return;
+        }
+        long leftNanos = all.get(0).call().deadlineNanos - System.nanoTime();
+        callbacks.run(() -> deliver(ends), callbacks.platform().nanos() + leftNanos);
+        for (BucketCall.End end : all) {
+            var unused = end.call()
+                    .awaited
+                    .thenRun(() -> callbacks.run(end::run, callbacks.platform().nanos()));
+        }
     }
 
     /** Ends calls on this thread. Another thread takes over if a continuation blocks this one. */
-    private static void deliver(Queue<Runnable> ends) {
+    private static void deliver(Queue<BucketCall.End> ends) {
         if (ends.size() > 1) {
             SOON.execute(() -> {
                 if (!ends.isEmpty()) {
@@ -90,7 +119,7 @@ final class BucketQueues<K> {
                 }
             });
         }
-        for (Runnable end = ends.poll(); end != null; end = ends.poll()) {
+        for (BucketCall.End end = ends.poll(); end != null; end = ends.poll()) {
             end.run();
         }
     }

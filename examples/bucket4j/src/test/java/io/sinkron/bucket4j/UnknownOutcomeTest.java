@@ -1,0 +1,85 @@
+package io.sinkron.bucket4j;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.github.bucket4j.BucketConfiguration;
+import io.github.bucket4j.distributed.AsyncBucketProxy;
+import io.sinkron.Codec;
+import io.sinkron.IndeterminateException;
+import io.sinkron.Refusal;
+import io.sinkron.Sinkron;
+import io.sinkron.cache.CoherentCache;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A write that may have happened is never repeated. */
+@Timeout(60)
+class UnknownOutcomeTest {
+    private static final BucketConfiguration LIMIT = BucketConfiguration.builder()
+            .addLimit(limit -> limit.capacity(100).refillIntervally(1, Duration.ofDays(365)))
+            .build();
+
+    private final CompletableFuture<Void> allWait = new CompletableFuture<>();
+
+    /** Returns a cache whose reads end after {@link #allWait}, and that loses the answer to its first write. */
+    @SuppressWarnings("unchecked") // a class literal has no type arguments
+    private CoherentCache<String, byte[]> losingAnAnswer(CoherentCache<String, byte[]> cache) {
+        AtomicBoolean hasLost = new AtomicBoolean();
+        InvocationHandler calls = (proxy, method, arguments) -> {
+            Object result = method.invoke(cache, arguments);
+            return switch (method.getName()) {
+                case "getAsync" -> allWait.thenCompose(all -> (CompletableFuture<?>) result);
+                case "computeAsync" ->
+                    ((CompletableFuture<?>) result).thenApply(written -> {
+                        if (!hasLost.getAndSet(true)) {
+                            throw new IndeterminateException(new Refusal.OutcomeUnknown("the answer was lost"));
+                        }
+                        return written;
+                    });
+                default -> result;
+            };
+        };
+        return (CoherentCache<String, byte[]>)
+                Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {CoherentCache.class}, calls);
+    }
+
+    private static AsyncBucketProxy bucket(CoherentCache<String, byte[]> cache) {
+        return SinkronProxyManager.builderFor(cache)
+                .requestTimeout(Duration.ofMinutes(1))
+                .build()
+                .asAsync()
+                .getProxy("k", () -> CompletableFuture.completedFuture(LIMIT));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 7})
+    void eachCallOfTheBatchEndsAsUnknownAndTakesOneToken(int size) {
+        try (Sinkron node = Sinkron.inMemory()) {
+            CoherentCache<String, byte[]> cache = node.cache("limits", Codec.utf8(), Codec.bytes());
+            assertTrue(bucket(cache).tryConsume(10).join());
+            AsyncBucketProxy bucket = bucket(losingAnAnswer(cache));
+            List<CompletableFuture<Boolean>> batch =
+                    IntStream.range(0, size).mapToObj(i -> bucket.tryConsume(1)).toList();
+            allWait.complete(null);
+            for (CompletableFuture<Boolean> call : batch) {
+                assertInstanceOf(
+                        IndeterminateException.class,
+                        assertThrows(CompletionException.class, call::join).getCause());
+            }
+            assertEquals(90L - size, bucket.getAvailableTokens().join());
+            assertTrue(bucket.tryConsume(1).join());
+        }
+    }
+}
