@@ -149,34 +149,25 @@ enum Trouble {
     SLOW_LISTENER("A slow listener", Stores.REPLICATED) {
         @Override
         void begin(SimulatedNodes cluster) {
-            everywhere(cluster, (host, node) -> {
-                for (int i = 0; i < SLOW; i++) {
-                    var unused = cache(node, "slow").listen(event -> cluster.sleepUninterruptibly(host, LONG));
-                }
-                return node;
-            });
-            flood(
-                    cluster,
-                    1,
-                    (node, i) -> cache(node, "slow").putAsync("key", "value", PutOptions.DEFAULT, CallOptions.DEFAULT));
+            SlowCode.begin(cluster, HOSTS, CacheCode.Kind.LISTENER);
         }
     },
     SLOW_LOADER("A slow loader", Stores.REPLICATED) {
         @Override
         void begin(SimulatedNodes cluster) {
-            everywhere(cluster, (host, node) -> {
-                CoherentCache<String, String> slow = node.cache(CacheConfig.builder("slow")
-                        .loadTimeout(LONG)
-                        .loader(key -> {
-                            cluster.sleep(host, LONG);
-                            return key;
-                        })
-                        .build());
-                for (int i = 0; i < SLOW; i++) {
-                    var unused = slow.getAsync(host + " " + i, CallOptions.DEFAULT.within(LONG));
-                }
-                return slow;
-            });
+            SlowCode.begin(cluster, HOSTS, CacheCode.Kind.LOADER);
+        }
+    },
+    SLOW_WRITER("A slow writer", Stores.REPLICATED) {
+        @Override
+        void begin(SimulatedNodes cluster) {
+            SlowCode.begin(cluster, HOSTS, CacheCode.Kind.WRITER);
+        }
+    },
+    SLOW_FUNCTION("A slow function", Stores.REPLICATED) {
+        @Override
+        void begin(SimulatedNodes cluster) {
+            SlowCode.begin(cluster, HOSTS, CacheCode.Kind.FUNCTION);
         }
     },
     REDIS_SLOW("Redis is slow", Stores.EXTERNAL) {
@@ -258,6 +249,14 @@ enum Trouble {
 
     long budgetBytes() {
         return 256 << 20;
+    }
+
+    /** The calls of slow code must reach their threads, and not end at this limit. */
+    int openCalls() {
+        return switch (this) {
+            case SLOW_LISTENER, SLOW_LOADER, SLOW_WRITER, SLOW_FUNCTION -> HOSTS * SlowCode.CALLS;
+            default -> OPEN_CALLS;
+        };
     }
 
     static MessageQueue<String> queue(Sinkron node, String name) {

@@ -121,7 +121,7 @@ class TroublePromisesTest {
                 isExternal,
                 from.ringSeed(),
                 new NodeLimits(
-                        Trouble.OPEN_CALLS,
+                        trouble.openCalls(),
                         limits.answerWindow(),
                         limits.resendNanos(),
                         limits.batchCommands(),
