@@ -83,6 +83,9 @@ public interface MemoryStore extends Adapter, AutoCloseable {
      * key would accept that value. The store reports such keys as {@link MemoryUsage#waiting}, and then gets a horizon
      * every few seconds. A member calls this once, before its first operation at feature level 4. Must not block.
      *
+     * <p>Only the key's version must wait. A store that can be full should free the value at its usual time: a horizon
+     * comes only when the store has taken all older values.
+     *
      * <p>By default the store goes on forgetting keys by their time alone. An older value may then return after a cut
      * that lasts longer than that time.
      */

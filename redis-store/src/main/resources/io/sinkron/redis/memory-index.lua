@@ -5,7 +5,7 @@
 --   :dead           sorted set  the tombstones that a horizon removes, by version
 --   :ends           sorted set  the entries that Redis will forget by itself, by that time; each with its tag before it
 --   :expired        hash        e, b and l as in :sizes, for the expired entries. These are the members of :ends up to the time 'through'; 'total' counts them
---   :waiting        sorted set  from feature level 4 on, the keys that get their expiry from a horizon, by version. Their hashes have its time in the field 'ends'
+--   :waiting        sorted set  from feature level 4 on, the keys with an expiry that no horizon has reached, by version. It keeps older values out when Redis has forgotten the key
 -- The hash of an entry has its tag in the field 'index': l or p, then size:version:. That of a tombstone with a client's mark has m there.
 -- The index may be out of date, because Redis forgets keys without telling it. So only a key's own hash decides what happens to the key.
 local SIZES, DEAD, ENDS, EXPIRED = KEYS[2] .. ':sizes', KEYS[2] .. ':dead', KEYS[2] .. ':ends', KEYS[2] .. ':expired'

@@ -4,6 +4,7 @@
 -- The reply has used and most bytes of Redis; bytes, lowest and highest version of the tombstones; nine values for each cache; three for each oldest entry;
 -- lowest and highest version of the waiting keys.
 local MOST_AT_ONCE = 500
+local NEARLY_FULL = 7 / 8
 
 local all = redis.call('HMGET', KEYS[2], 'fence', 'floor', 'order', 'scan', 'horizon', 'horizonEpoch', 'markVersion', 'scanServer')
 if not all[1] then
@@ -99,17 +100,33 @@ local function countExpired()
   end
 end
 
--- Lets Redis forget the waiting keys up to the horizon at their times. A key may have been written anew or removed since.
+-- Release 0.4.0 writes a waiting key without an expiry, and notes its time in the field 'ends'. Gives such a key its expiry, unless it was written anew since.
+local function setNotedExpiry(key, version)
+  local stored = redis.call('HMGET', PREFIX .. key, 'version', 'ends')
+  if stored[2] then
+    redis.call('HDEL', PREFIX .. key, 'ends')
+    if tonumber(stored[1]) == tonumber(version) then
+      redis.call('PEXPIRE', PREFIX .. key, text(math.max(1, tonumber(stored[2]) - nowMillis)))
+    end
+  end
+end
+
+-- Does that for one page of the waiting keys, because a full Redis may never get a horizon. The clock's microseconds draw the page.
+local function setSomeNotedExpiries()
+  local size = MOST_AT_ONCE / 2
+  local first = time[2] % math.max(1, math.ceil(redis.call('ZCARD', WAITING) / size)) * size
+  local waiting = redis.call('ZRANGE', WAITING, text(first), text(first + size - 1), 'WITHSCORES')
+  for i = 1, #waiting, 2 do
+    setNotedExpiry(waiting[i], waiting[i + 1])
+  end
+end
+
+-- Forgets the waiting versions up to the horizon.
 local function endWaiting(horizon)
   local waiting = redis.call('ZRANGEBYSCORE', WAITING, '-inf', text(horizon), 'WITHSCORES', 'LIMIT', 0, MOST_AT_ONCE)
   for i = 1, #waiting, 2 do
-    local name = PREFIX .. waiting[i]
-    local stored = redis.call('HMGET', name, 'version', 'ends')
     redis.call('ZREM', WAITING, waiting[i])
-    redis.call('HDEL', name, 'ends')
-    if stored[2] and tonumber(stored[1]) == tonumber(waiting[i + 1]) then
-      redis.call('PEXPIRE', name, text(math.max(1, tonumber(stored[2]) - nowMillis)))
-    end
+    setNotedExpiry(waiting[i], waiting[i + 1])
   end
 end
 
@@ -221,8 +238,12 @@ end
 
 -- Redis doesn't count the buffers for its replicas and its file against its limit.
 local used = tonumber(figure('used_memory')) - tonumber(figure('mem_not_counted_for_evict'))
+local most = figure('maxmemory')
+if most ~= '0' and used >= tonumber(most) * NEARLY_FULL then
+  setSomeNotedExpiries()
+end
 return {
-  text(math.max(0, used)), figure('maxmemory'),
+  text(math.max(0, used)), most,
   redis.call('HGET', SIZES, 'dead') or '0',
   versionAt(DEAD, 0), versionAt(DEAD, -1),
   caches(),

@@ -1,7 +1,7 @@
 -- One operation on one key of main memory. KEYS[1] is a hash of its version and value, KEYS[2] one for all keys. ARGV is the caller's epoch, for how many
 -- milliseconds a dead key is remembered, for a fence the version that absent keys have at least, and for a write: version, life in milliseconds ('0' for no end), 'deleted',
 -- 'stored' or, for the descriptor of a cache, 'descriptor', the value, and for a tombstone the letters d (dead), m (marked), e (evicted) that apply to it.
--- Any write may have the letters u (urgent) and w (its expiry waits for a horizon).
+-- Any write may have the letters u (urgent) and w (its version waits for a horizon).
 -- A third value of the reply says that this is the first read: Redis is new, or has lost everything.
 
 -- Of all keys: 'fence' is the newest epoch that has read; 'newest' the highest version that was stored since the time 'since' of a key that will go,
@@ -15,6 +15,11 @@ end
 
 local function higher(a, b)
   return tonumber(a) > tonumber(b) and a or b
+end
+
+-- Returns the version that outlives the key until a horizon reaches it; '0' for none.
+local function waitingVersion()
+  return text(tonumber(redis.call('ZSCORE', WAITING, string.sub(KEYS[1], #PREFIX + 1)) or '0'))
 end
 
 local time = redis.call('TIME')
@@ -38,7 +43,8 @@ if #ARGV == 2 then
   end
   -- After a horizon has removed a client's mark, absent keys say so for as long as Redis would have kept it: see MemoryValue.absent.
   local marks = all[9] and nowMillis - tonumber(all[9]) < keepMillis and all[8] or ''
-  return { 'a' .. marks, floor, not all[1] and 'empty' or nil }
+  -- The floor lacks a key that was evicted or deleted before its time, and the next write must be above the waiting version.
+  return { 'a' .. marks, higher(waitingVersion(), floor), not all[1] and 'empty' or nil }
 end
 
 if #ARGV == 3 then
@@ -48,7 +54,7 @@ if #ARGV == 3 then
   return { 's', floor, not all[1] and 'empty' or nil }
 end
 
-local stored = redis.call('HMGET', KEYS[1], 'version', 'index')
+local stored = redis.call('HMGET', KEYS[1], 'version', 'index', 'ends')
 local version = stored[1] or '0'
 if not stored[1] and all[6] and tonumber(ARGV[1]) <= tonumber(all[7]) and tonumber(ARGV[3]) <= tonumber(all[6]) then
   return { 'k', floor } -- a late repetition, whose tombstone has gone with the horizon
@@ -56,22 +62,27 @@ end
 if tonumber(ARGV[3]) <= tonumber(version) then
   return { 'k', version } -- kept: 's' says that this call has written, which RedisMemoryStore relies on
 end
+-- The waiting version itself may come again: a move of main memory copies it into a Redis whose keys an operator has deleted.
+local waiting = stored[1] and '0' or waitingVersion()
+if tonumber(ARGV[3]) < tonumber(waiting) then
+  return { 'k', waiting }
+end
 
 if version ~= '0' and ARGV[5] ~= 'stored' or string.find(ARGV[7], 'u') then
   -- Removing a key and emptying a cache must pass in a full Redis, as a read does: they make room. So must a write with the letter u, for which a view waits.
   redis.call('HDEL', KEYS[2], '')
 end
 redis.call('HSET', KEYS[1], 'version', ARGV[3], 'value', ARGV[6])
+if stored[3] then
+  redis.call('HDEL', KEYS[1], 'ends') -- or the upkeep would give this value the end of the one before
+end
 if ARGV[5] ~= 'deleted' and ARGV[4] == '0' then
   redis.call('PERSIST', KEYS[1])
 else
-  local keptMillis = tonumber(ARGV[4]) + keepMillis
+  -- The expiry must not wait for a horizon: that needs all older values stored, and a full Redis takes none.
+  redis.call('PEXPIRE', KEYS[1], text(tonumber(ARGV[4]) + keepMillis))
   if string.find(ARGV[7], 'w') then
-    redis.call('PERSIST', KEYS[1])
-    redis.call('HSET', KEYS[1], 'ends', text(nowMillis + keptMillis))
     redis.call('ZADD', WAITING, ARGV[3], string.sub(KEYS[1], #PREFIX + 1))
-  else
-    redis.call('PEXPIRE', KEYS[1], text(keptMillis))
   end
   if isOver then
     redis.call('HSET', KEYS[2], 'floor', floor, 'newest', ARGV[3], 'since', text(nowMillis))

@@ -133,19 +133,19 @@ class RedisMemoryStoreTest {
     }
 
     @Test
-    void aKeyThatIsKeptUntilTheHorizonGetsItsExpiryFromThat() throws Exception {
+    void aKeyGetsItsExpiryAtOnceAndItsVersionWaitsForTheHorizon() throws Exception {
         long kept = RedisOptions.DEFAULT.absentLifetime().toMillis();
         read(KEY);
         put(value(1, true, 0));
         memory.keepUntilHorizon();
         put(value(3, true, 0));
         assertEquals(new MemoryUsage.Waiting(3, 3), confirm(2));
-        assertEquals(-1, ttl(), "a member may still have an older value");
+        assertTrue(ttl() > kept - 60_000 && ttl() <= kept, "a tombstone above the horizon");
         assertEquals(MemoryUsage.Waiting.NONE, confirm(3));
         assertTrue(ttl() > kept - 60_000 && ttl() <= kept, "a tombstone");
 
         put(value(4, false, System.currentTimeMillis() + 50_000_000));
-        assertEquals(-1, ttl());
+        assertTrue(ttl() > kept + 49_940_000 && ttl() <= kept + 50_001_000, "a value above the horizon");
         confirm(4);
         assertTrue(ttl() > kept + 49_940_000 && ttl() <= kept + 50_001_000, "a value that expires");
 

@@ -36,6 +36,16 @@ class CacheOptionsTest {
                 .forEach(ManyUsers::run);
     }
 
+    @Test
+    @Tag("slow")
+    void aStoreThatFillsUpDrains() {
+        Long replayed = Long.getLong("sinkron.seed");
+        LongStream seeds = replayed == null
+                ? LongStream.range(Effort.firstSeed(), Effort.firstSeed() + SEEDS)
+                : LongStream.of(replayed);
+        seeds.parallel().forEach(FillingStore::run);
+    }
+
     /** In this seed, many lines leave a client's table between two searches for their keys. */
     @Test
     @Tag("slow")

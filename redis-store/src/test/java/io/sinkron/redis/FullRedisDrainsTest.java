@@ -1,0 +1,83 @@
+package io.sinkron.redis;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.CallOptions;
+import io.sinkron.Codec;
+import io.sinkron.FindingCode;
+import io.sinkron.Sinkron;
+import io.sinkron.cache.CacheConfig;
+import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.Durability;
+import io.sinkron.cache.PutOptions;
+import io.sinkron.queue.MessageQueue;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A Redis that is full of short-lived entries gets its room back, although an unsaved value holds the horizon up. */
+@Tag("slow")
+class FullRedisDrainsTest {
+    private static final String PAGE = "p".repeat(20_000);
+    private static final int PAGES = 100;
+
+    /** Stands for the passing of absentLifetime: removes the values that have an expiry, and counts them. */
+    private static final String PASS_TIME = """
+            local ended = 0
+            for _, key in ipairs(redis.call('KEYS', 'sinkron:mem:*')) do
+              ended = ended + (redis.call('PTTL', key) > 0 and redis.call('DEL', key) or 0)
+            end
+            return ended
+            """;
+
+    private static final String USED = "return tonumber(string.match(redis.call('INFO'), 'used_memory:(%d+)'))";
+
+    @Test
+    void endedEntriesMakeRoomForUnsavedValuesAndForMessages() throws Exception {
+        try (RedisProcess redis = RedisProcess.start("maxmemory-policy", "noeviction");
+                RedisStores stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT);
+                Sinkron node = Sinkron.builder()
+                        .node("n1")
+                        .volatileLog()
+                        .queueStore(stores.queueStore())
+                        .memoryStore(stores.memoryStore())
+                        .start()) {
+            node.awaitReady(Duration.ofSeconds(30));
+            MessageQueue<String> orders = node.queue("orders", Codec.utf8());
+            orders.send("before");
+            CoherentCache<String, String> pages = node.cache(CacheConfig.builder("pages")
+                    .timeToLive(Duration.ofMinutes(5))
+                    .durability(Durability.WRITE_THROUGH)
+                    .build());
+            for (int i = 0; i < PAGES; i++) {
+                pages.put("page-" + i, PAGE);
+            }
+            long limit = number(redis.command("EVAL", USED, "0")) - (long) PAGES * PAGE.length() / 4;
+            redis.command("CONFIG", "SET", "maxmemory", Long.toString(limit));
+            pages.putAsync("unsaved", PAGE, PutOptions.DEFAULT.durable(Durability.WRITE_BACK), CallOptions.DEFAULT)
+                    .get();
+            // A removal passes in a full Redis, so the horizon for its version needs the unsaved value.
+            assertTrue(pages.remove("page-0"));
+            await(() -> node.cluster().findings().stream().anyMatch(FindingCode.REDIS_FULL::matches));
+
+            assertEquals(PAGES, number(redis.command("EVAL", PASS_TIME, "0")));
+            await(() -> number(redis.command("ZCARD", "sinkron:memory:waiting")) == 0);
+            assertEquals(1, number(redis.command("EVAL", PASS_TIME, "0")), "the unsaved value has arrived");
+            orders.send(PAGE);
+        }
+    }
+
+    private static long number(String reply) {
+        return Long.parseLong(reply.substring(1).trim());
+    }
+
+    private static void await(BooleanSupplier condition) throws InterruptedException {
+        long end = System.nanoTime() + Duration.ofMinutes(1).toNanos();
+        while (!condition.getAsBoolean()) {
+            assertTrue(System.nanoTime() - end < 0, "the condition has not come true within a minute");
+            Thread.sleep(50);
+        }
+    }
+}
