@@ -53,11 +53,13 @@ public enum FindingCode {
             CACHES),
     /** The client reaches no member that serves. */
     NO_MEMBER(CRITICAL, "Check the client's addresses, and that the members are ready.", LOCKS, QUEUES, CACHES),
-    /** The member's disk has taken five seconds or more for a write, or so have disks that the majority needs. */
+    /**
+     * The member's disk has taken five seconds or more for a write, or so have disks that the majority needs. The node
+     * stays ready for locks while it has a lease, because holders keep their locks without a write.
+     */
     DISK_HANGS(
             CRITICAL,
             "Check the disk and its volume. The member serves again by itself when the disk does.",
-            LOCKS,
             QUEUES,
             CACHES),
     /** The external store of queues or caches fails, or belongs to another cluster. */

@@ -50,17 +50,23 @@ public final class FailingCalls {
                         : new Streak(began, now, 1, refusal));
     }
 
-    /** Whether a finding names a cause for which the calls of its services are unavailable or time out. */
-    public static boolean isExplainedBy(Finding finding) {
-        return finding.severity() == Finding.Severity.CRITICAL || FindingCode.MEMBER_UNREACHABLE.matches(finding);
+    /** Whether a finding names a cause for which the calls of a service are unavailable or time out. */
+    public static boolean isExplainedBy(Finding finding, ServiceKind service) {
+        // A hung disk leaves a node ready for locks, for the sake of keepalives. Other calls of locks need a write.
+        return finding.stops(service)
+                || FindingCode.DISK_HANGS.matches(finding)
+                || (FindingCode.MEMBER_UNREACHABLE.matches(finding)
+                        && finding.services().contains(service));
     }
 
     /** Returns the findings beside the node's other ones. */
     synchronized List<Finding> findings(List<Finding> others, long now) {
         for (Finding other : others) {
-            if (isExplainedBy(other)) {
-                failing.keySet().removeAll(other.services());
-                other.services().forEach(service -> explained.put(service, now));
+            for (ServiceKind service : ServiceKind.values()) {
+                if (isExplainedBy(other, service)) {
+                    failing.remove(service);
+                    explained.put(service, now);
+                }
             }
         }
         failing.values().removeIf(streak -> now - streak.untilNanos > CALL_NANOS + GAP_NANOS);

@@ -4,6 +4,7 @@ import io.sinkron.Finding;
 import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.ServiceKind;
+import io.sinkron.cluster.Configuration;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.cluster.NodeStatus.MemberState;
@@ -54,9 +55,33 @@ public final class StatusFindings {
         if (status.isLeaseValid(nanos)) {
             addOfCluster(status, findings);
         } else {
-            findings.add(FindingCode.NO_LEASE.finding("this node has no valid lease"));
+            findings.add(noLease(status));
         }
         return findings;
+    }
+
+    /** The usual advice is about pauses, which misleads if the status shows another cause. */
+    private static Finding noLease(NodeStatus status) {
+        Finding usual = FindingCode.NO_LEASE.finding("this node has no valid lease");
+        if (status.leader().isPresent()) {
+            return status.hanging().contains(status.self())
+                    ? usual.withAction("Check this member's disk, which hangs. The lease returns when the disk does.")
+                    : usual;
+        }
+        List<NodeId> voters = status.group().votingNodes();
+        List<NodeId> missing = voters.stream()
+                .filter(voter -> !voter.equals(status.self()))
+                .filter(voter ->
+                        status.silent().contains(voter) || !status.heard().contains(voter))
+                .toList();
+        if (missing.isEmpty() || voters.size() - missing.size() >= Configuration.majority(voters.size())) {
+            // A lease ends, and is logged, some seconds before a member counts as silent.
+            return usual.withAction("A lease needs a leader, so check that a majority of the members runs and can be"
+                    + " reached. If it does and this repeats, look for pauses of their processes.");
+        }
+        return FindingCode.NO_LEASE
+                .finding(usual.message() + ", because there is no majority without " + missing)
+                .withAction("Start the missing members " + missing + ", or repair the network to them.");
     }
 
     private static Finding noLeader(NodeStatus status) {

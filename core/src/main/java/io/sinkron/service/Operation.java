@@ -219,8 +219,7 @@ public final class Operation<T extends @Nullable Object> {
         }
         SinkronException bare = (SinkronException) failure;
         List<Finding> causes = port.findings().stream()
-                .filter(finding -> FailingCalls.isExplainedBy(finding)
-                        && finding.services().contains(service))
+                .filter(finding -> FailingCalls.isExplainedBy(finding, service))
                 .toList();
         if (causes.isEmpty() || bare.refusal() instanceof Refusal.Closed) {
             return failure;

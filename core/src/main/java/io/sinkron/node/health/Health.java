@@ -121,7 +121,7 @@ public final class Health {
         }
         tickedNanos = now;
         boolean hangs = disk.slowMillis(now) >= DiskWatch.HANG_MILLIS;
-        isLeftBehind = hangs && (isLeftBehind || raft.isDiskBehindCluster());
+        isLeftBehind = hangs && (isLeftBehind || (raft.isDiskBehindCluster() && canOthersWrite(now)));
         lease.withhold(isLeftBehind && isMajority(voter -> !voter.equals(self) && isInView(voter)));
         if (disk.needsWrite(now)) {
             raft.rewriteHardState(now);
@@ -137,6 +137,16 @@ public final class Health {
             pulse(members, isRemoved, now);
             judge(members, now);
         }
+    }
+
+    /**
+     * Whether a majority without this member has disks that work. When all disks stop at once, one is often a write behind
+     * the others, and their pulses tell of their stop up to two intervals late.
+     */
+    private boolean canOthersWrite(long now) {
+        long stoppedMillis = Math.min(DiskWatch.HANG_MILLIS, disk.slowMillis(now) - 2 * PULSE_NANOS / 1_000_000);
+        return isMajority(voter -> !voter.equals(self)
+                && contacts.pulse(voter).map(Pulse::slowDiskMillis).orElse(0L) < stoppedMillis);
     }
 
     private boolean isInView(NodeId member) {

@@ -6,13 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.sinkron.Finding;
+import io.sinkron.FindingCode;
+import io.sinkron.Sinkron;
 import io.sinkron.cache.LoadFailedException;
+import io.sinkron.runtime.LoneTransport;
+import io.sinkron.spi.ForwardingTransport;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -105,6 +111,28 @@ class SyncLoadsTest {
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(interrupted);
+        }
+    }
+
+    @Test
+    void whileDisksHangALoadAsksForNoLock() throws Exception {
+        AtomicReference<List<Finding>> found = new AtomicReference<>(List.of());
+        try (Sinkron node = Sinkron.builder()
+                        .node("n1")
+                        .volatileLog()
+                        .transport(new ForwardingTransport(new LoneTransport()) {
+                            @Override
+                            public List<Finding> findings() {
+                                return found.get();
+                            }
+                        })
+                        .start();
+                var app = Apps.start(node, Reports.class, "spring.cache.type=sinkron")) {
+            node.awaitReady(Duration.ofMinutes(1));
+            Reports reports = app.getBean(Reports.class);
+            assertEquals("true", reports.report("a", () -> "" + Apps.isHeld(node, lock("reports", "a"))));
+            found.set(List.of(FindingCode.DISK_HANGS.finding("n1", "the disk of member n1 hangs")));
+            assertEquals("false", reports.report("b", () -> "" + Apps.isHeld(node, lock("reports", "b"))));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.sinkron.spring.cache;
 
+import io.sinkron.FindingCode;
 import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
 import io.sinkron.lock.LockHandle;
@@ -145,8 +146,11 @@ final class SyncLoads {
                         failure -> hasBegun.get() ? CompletableFuture.failedFuture(failure) : readOrLoad.get());
     }
 
+    /** With hung disks a node is ready for locks, because holders keep theirs. A request would wait in vain. */
     private boolean hasLocks() {
-        return !store.isBypassed() && node.cluster().isReady(ServiceKind.LOCKS);
+        return !store.isBypassed()
+                && node.cluster().findings().stream()
+                        .noneMatch(found -> found.stops(ServiceKind.LOCKS) || FindingCode.DISK_HANGS.matches(found));
     }
 
     private String lockName(CacheKey key) {

@@ -9,6 +9,7 @@ import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
+import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
 import io.sinkron.SinkronException;
 import io.sinkron.UnavailableException;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,6 +70,14 @@ class HealthPromisesTest {
                 .toList();
     }
 
+    private String adviceWithoutLease(int node) {
+        return cluster(node).findings().stream()
+                .filter(FindingCode.NO_LEASE::matches)
+                .map(Finding::action)
+                .findFirst()
+                .orElse("");
+    }
+
     private void awaitWell() {
         three.until(
                 () -> IntStream.range(0, 3).allMatch(i -> cluster(i).findings().isEmpty()));
@@ -92,6 +102,8 @@ class HealthPromisesTest {
         pass(10);
         assertEquals(1, messages(sick, FindingCode.DISK_HANGS).size());
         assertFalse(cluster(sick).isReady());
+        assertFalse(cluster(sick).isReady(ServiceKind.LOCKS));
+        assertTrue(adviceWithoutLease(sick).contains("disk"), adviceWithoutLease(sick));
         assertFalse(cluster(sick).members().get(sick).live());
         for (int node : List.of(well, client)) {
             assertTrue(cluster(node).isReady());
@@ -139,7 +151,7 @@ class HealthPromisesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void whileNoMajorityCanWriteNoMemberIsReadyAndHoldersKeepTheirLocks(int disks) {
+    void whileNoMajorityCanWriteNodesAreReadyForLocksAloneAndHoldersKeepTheirLocks(int disks) {
         int leader = three.leader();
         int client = three.addClient();
         LockHandle held = three.call(client, () -> locks(client).lock("held", WAIT));
@@ -149,12 +161,51 @@ class HealthPromisesTest {
         pass(45);
         for (int node : List.of(0, 1, 2, client)) {
             assertEquals(disks, messages(node, FindingCode.DISK_HANGS).size());
+            assertEquals(
+                    List.of(ServiceKind.LOCKS),
+                    Stream.of(ServiceKind.values())
+                            .filter(cluster(node)::isReady)
+                            .toList(),
+                    () -> name(node) + " finds " + cluster(node).findings());
+        }
+        for (int node : List.of(leader, client, client)) {
+            SinkronException failed = assertThrows(
+                    SinkronException.class,
+                    () -> three.call(node, () -> locks(node).tryLock("other")));
+            assertTrue(failed.getMessage().contains("[disk-hangs] the disk of member"), failed.getMessage());
+            assertEquals(List.of(), messages(node, FindingCode.CALLS_FAILING));
         }
         assertEquals(0, cluster(leader).tolerableFailures());
         assertTrue(held.isValid());
 
         three.machines().forEach(node -> node.disk().goOn());
         awaitWell();
+    }
+
+    /** Under load no two disks stop at the same write. */
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "1", "01", "12"})
+    void disksThatStopOneWriteApartCostNoLeaseAndNoLock(String firstAfterLeader) {
+        int leader = three.leader();
+        List<LockHandle> held = Stream.of(0, 1, 2)
+                .map(node -> three.call(node, () -> locks(node).lock("held-" + node, WAIT)))
+                .toList();
+        firstAfterLeader.chars().forEach(digit -> stall((leader + digit - '0') % 3));
+        write(leader);
+        three.pass(Duration.ofMillis(20));
+        IntStream.range(0, 3).forEach(this::stall);
+        write((leader + 1) % 3);
+        for (int second = 0; second < 20; second++) {
+            pass(1);
+            for (int node = 0; node < 3; node++) {
+                assertTrue(cluster(node).isReady(ServiceKind.LOCKS), cluster(node).findings()::toString);
+            }
+        }
+        assertTrue(held.stream().allMatch(LockHandle::isValid));
+    }
+
+    private void stall(int node) {
+        three.machine(node).disk().stall(HOUR_NANOS);
     }
 
     @Test
@@ -233,6 +284,32 @@ class HealthPromisesTest {
         assertTrue(cluster(client).members().stream().noneMatch(ClusterMember::live));
         assertEquals(
                 List.of("no leader is known; these voters don't answer: [n1, n2]"), messages(2, FindingCode.NO_LEADER));
+    }
+
+    /** The log shows the advice of the first moment, so that must not mislead either. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void withoutAMajorityTheMissingLeasePointsToTheMissingMembers(boolean isLeader) {
+        int left = (three.leader() + (isLeader ? 0 : 1)) % 3;
+        List<Integer> others = Stream.of(0, 1, 2).filter(node -> node != left).toList();
+        others.forEach(node -> three.machine(node).crash(true));
+        three.until(() -> !adviceWithoutLease(left).isEmpty());
+        assertTrue(adviceWithoutLease(left).contains("a majority of the members"), adviceWithoutLease(left));
+        pass(5);
+        List<String> missing = others.stream().map(this::name).toList();
+        assertEquals(
+                List.of("this node has no valid lease, because there is no majority without " + missing),
+                messages(left, FindingCode.NO_LEASE));
+        assertEquals(
+                "Start the missing members " + missing + ", or repair the network to them.", adviceWithoutLease(left));
+    }
+
+    @Test
+    void aLeaseThatEndsInAPausePointsToPauses() {
+        int follower = (three.leader() + 1) % 3;
+        three.machine(follower).pause(Duration.ofSeconds(8).toNanos());
+        pass(7);
+        assertTrue(adviceWithoutLease(follower).contains("garbage collection"), adviceWithoutLease(follower));
     }
 
     @Test

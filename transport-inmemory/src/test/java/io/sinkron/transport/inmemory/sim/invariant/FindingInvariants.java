@@ -4,6 +4,7 @@ import io.sinkron.Answer;
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
 import io.sinkron.Refusal;
+import io.sinkron.ServiceKind;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.node.Call;
 import io.sinkron.transport.inmemory.sim.world.Scheduler;
@@ -91,6 +92,10 @@ public final class FindingInvariants implements WorldObserver {
             // All nodes share the store, but only the owners of queues and keys call it.
             for (SimulatedHost at : finding.code().equals("store-unavailable") ? hosts : List.of(host)) {
                 finding.services().forEach(service -> lastTold.put(new Cause(at, service), scheduler.nowNanos()));
+            }
+            // It explains why locks can't be taken, although the node stays ready for their keepalives.
+            if (FindingCode.DISK_HANGS.matches(finding)) {
+                lastTold.put(new Cause(host, ServiceKind.LOCKS), scheduler.nowNanos());
             }
         }
     }
