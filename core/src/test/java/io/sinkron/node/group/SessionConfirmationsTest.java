@@ -10,6 +10,7 @@ import io.sinkron.common.Command.CommandBody;
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cluster.ClusterCommand.AgeSessions;
+import io.sinkron.machine.cluster.ClusterCommand.ConfirmSessions;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.lock.LockMessage.KeepAlive;
 import io.sinkron.machine.lock.SessionKeeper;
@@ -55,6 +56,65 @@ class SessionConfirmationsTest {
     void aSessionWithoutAMarkIsAnsweredAtOnce() {
         lead(2);
         assertFalse(confirmations.holds(N1, KEEPALIVE, NOW));
+    }
+
+    private List<CommandBody> dueAt(long millis) {
+        List<CommandBody> proposed = new ArrayList<>();
+        confirmations.addDue(proposed, state, 1, NOW + millis * 1_000_000);
+        return proposed;
+    }
+
+    /** Leads with a silent session, so that this leader proposes to mark sessions. Returns that command. */
+    private CommandBody proposeMarks() {
+        apply(2, new AgeSessions(2, 0, 300));
+        lead(3);
+        return dueAt(0).stream()
+                .filter(AgeSessions.class::isInstance)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void marksAreProposedEverLessOftenUntilTheyAreApplied() {
+        CommandBody marks = proposeMarks();
+        assertEquals(List.of(), dueAt(999));
+        assertEquals(List.of(marks), dueAt(1_000));
+        assertEquals(NOW + 3_000_000_000L, confirmations.deadline(NOW + 9_000_000_000L));
+        apply(3, marks);
+        assertEquals(List.of(), dueAt(3_000));
+    }
+
+    @Test
+    void aSessionThatOpensWhileMarksAreProposedIsConfirmedAfterThem() {
+        proposeMarks();
+        confirmations.opened("new");
+        confirmations.opened("brief");
+        confirmations.ended("brief");
+        assertEquals(List.of(new ConfirmSessions(List.of("new"))), dueAt(1));
+        assertEquals(List.of(), dueAt(500));
+    }
+
+    /** The proposed marks may be committed, so a follower may count their time already. */
+    @Test
+    void aLeaderThatIsBehindWithApplyingHoldsKeepalivesWhileMarksAreProposed() {
+        proposeMarks();
+        KeepAlive unmarked = new KeepAlive(2, "new");
+        assertFalse(confirmations.holds(N1, unmarked, NOW));
+        confirmations.hasAppliedAll(false);
+        assertTrue(confirmations.holds(N1, unmarked, NOW));
+        assertEquals(List.of(), confirmations.takeConfirmed());
+        confirmations.hasAppliedAll(true);
+        assertEquals(List.of(new SessionConfirmations.Held(N1, unmarked)), confirmations.takeConfirmed());
+    }
+
+    @Test
+    void aFormerLeaderProposesAndAnswersNothing() {
+        proposeMarks();
+        assertTrue(confirmations.holds(N1, KEEPALIVE, NOW));
+        confirmations.leaderStopped();
+        assertEquals(List.of(), dueAt(5_000));
+        apply(4, new ConfirmSessions(List.of("s")));
+        assertEquals(List.of(), confirmations.takeConfirmed());
     }
 
     /** An earlier answer would promise time that the next leader doesn't give. */
