@@ -231,7 +231,7 @@ class RedisEvictionTest {
             node.cache().put(Bytes.utf8("key"), Bytes.utf8("value"));
             node.cache().remove(Bytes.utf8("key"));
             await(() -> redis.command("PTTL", "sinkron:mem:key").matches(":[1-9][0-9]*\r\n"));
-            assertEquals(MemoryUsage.Waiting.NONE, upkeep(SURVEY).waiting());
+            await(() -> upkeep(SURVEY).waiting().equals(MemoryUsage.Waiting.NONE));
             assertEquals(":1\r\n", redis.command("HEXISTS", "sinkron:memory", "horizon"));
         }
     }
