@@ -101,7 +101,8 @@ final class JobWatch {
 
     /** The label names the process. Holds below feature level 3 have none. */
     private static String name(Holder holder) {
-        String owner = "'" + holder.owner().name() + "' of session '" + holder.owner().session() + "'";
+        String owner =
+                "'" + holder.owner().name() + "' of session '" + holder.owner().session() + "'";
         return holder.label().isEmpty() ? owner : "'" + holder.label() + "' (" + owner + ")";
     }
 
@@ -109,12 +110,13 @@ final class JobWatch {
         return lastTick(job, locks)
                 .filter(last -> last == skips.obstacle && now - skips.nanos < REFUSED_NANOS)
                 .map(last -> FindingCode.RUN_ONCE_REFUSED.finding(
-                        job, ticks(job, skips) + " are skipped, because the later tick " + TickText.of(last) + " has run"));
+                        job,
+                        ticks(job, skips) + " are skipped, because the later tick " + TickText.of(last) + " has run"));
     }
 
     private static String ticks(String job, Skips skips) {
-        return "the ticks " + TickText.of(skips.firstTick) + " to " + TickText.of(skips.tick)
-                + " of the job '" + job + "'";
+        return "the ticks " + TickText.of(skips.firstTick) + " to " + TickText.of(skips.tick) + " of the job '" + job
+                + "'";
     }
 
     private static Optional<Holder> holder(String job, LockTable locks) {

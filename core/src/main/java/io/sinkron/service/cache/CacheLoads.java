@@ -134,9 +134,12 @@ final class CacheLoads<K, V> {
             return Operation.tooLate();
         }
         return Refusals.exception(new Refusal.Unavailable(
-                "the read's timeout of " + Duration.ofNanos(reader.timeoutNanos()) + " has passed, but the load of the key "
-                        + wanted.key().label() + " of the cache '" + parts.config().name()
-                        + "' goes on, within its loadTimeout of " + parts.config().loadTimeout()
+                "the read's timeout of " + Duration.ofNanos(reader.timeoutNanos())
+                        + " has passed, but the load of the key "
+                        + wanted.key().label() + " of the cache '"
+                        + parts.config().name()
+                        + "' goes on, within its loadTimeout of "
+                        + parts.config().loadTimeout()
                         + "; read again, or raise timeout",
                 1));
     }

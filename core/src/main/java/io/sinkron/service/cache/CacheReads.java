@@ -196,10 +196,7 @@ final class CacheReads<K, V> {
     /** Brings a key into the cache, if it is absent and the cache has a loader. */
     CompletableFuture<?> loadIfAbsent(Operation<?> call, Labelled<K> key, Bytes bytes) {
         return find(
-                call,
-                parts.config().loader().map(loader -> new Wanted<>(key, loader, null, () -> {})),
-                bytes,
-                true);
+                call, parts.config().loader().map(loader -> new Wanted<>(key, loader, null, () -> {})), bytes, true);
     }
 
     private Value readable(Bytes key, ReadMode mode) {

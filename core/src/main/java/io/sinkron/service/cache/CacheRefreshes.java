@@ -112,7 +112,8 @@ final class CacheRefreshes<K, V> {
 
     private CompletableFuture<Boolean> refresh(K key, Value old) {
         long began = parts.nanos();
-        return TimedRun.on(parts.threads().loads, () -> load(key), parts.config().loadTimeout())
+        return TimedRun.on(
+                        parts.threads().loads, () -> load(key), parts.config().loadTimeout())
                 .whenComplete((loaded, error) -> {
                     parts.counters().loaded(parts.nanos() - began, error != null);
                     if (error != null) {

@@ -55,12 +55,13 @@ final class FirstTick {
             settled.complete(null);
             return;
         }
-        var unused = calls.inside(request, CallOptions.DEFAULT, answer -> answer).thenAccept(answer -> {
-            if (answer instanceof LockAnswer) {
-                then.accept(answer);
-            } else {
-                calls.platform().after(SessionLease.RETRY_NANOS, () -> untilAnswered(request, then));
-            }
-        });
+        var unused = calls.inside(request, CallOptions.DEFAULT, answer -> answer)
+                .thenAccept(answer -> {
+                    if (answer instanceof LockAnswer) {
+                        then.accept(answer);
+                    } else {
+                        calls.platform().after(SessionLease.RETRY_NANOS, () -> untilAnswered(request, then));
+                    }
+                });
     }
 }

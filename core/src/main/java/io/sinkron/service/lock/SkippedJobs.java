@@ -89,8 +89,8 @@ final class SkippedJobs {
             goesOn(job);
             return;
         }
-        String cause = "the tick " + TickText.of(tick) + " of the job '" + job
-                + "' is skipped, because the later tick " + TickText.of(later.get().tick()) + " has run";
+        String cause = "the tick " + TickText.of(tick) + " of the job '" + job + "' is skipped, because the later tick "
+                + TickText.of(later.get().tick()) + " has run";
         calls.port().happened(FindingCode.RUN_ONCE_REFUSED.finding(job, cause));
         long now = calls.platform().nanos();
         if (skip(later.get(), tick, now).isStuck(now)) {

@@ -231,7 +231,10 @@ final class TickAttempts {
             } catch (SinkronException | IllegalArgumentException failed) {
                 if (!mayPass(failed) || !pause(hasBegun ? retryPause : OUTAGE_PAUSE, following)) {
                     if (!isStopped()) {
-                        report("skips its tick " + TickText.of(tick.toEpochMilli()) + " at this node: " + failed.getMessage(), null);
+                        report(
+                                "skips its tick " + TickText.of(tick.toEpochMilli()) + " at this node: "
+                                        + failed.getMessage(),
+                                null);
                     }
                     return;
                 }

@@ -200,8 +200,7 @@ final class RunningHandlers {
 
     /** Whether a handler runs on one of these threads and was not interrupted. */
     synchronized boolean isAnyUndisturbed(Predicate<Thread> threads) {
-        return runs.values().stream()
-                .anyMatch(run -> run.interrupt == Interrupt.NONE && threads.test(run.thread));
+        return runs.values().stream().anyMatch(run -> run.interrupt == Interrupt.NONE && threads.test(run.thread));
     }
 
     /** Interrupts all handlers, because their messages go to others. */
@@ -211,9 +210,7 @@ final class RunningHandlers {
 
     /** Interrupts the handlers on these threads. Their messages stay theirs until they return. */
     synchronized void interruptOn(Predicate<Thread> threads) {
-        runs.values().stream()
-                .filter(run -> threads.test(run.thread))
-                .forEach(run -> interrupt(run, Interrupt.STOP));
+        runs.values().stream().filter(run -> threads.test(run.thread)).forEach(run -> interrupt(run, Interrupt.STOP));
     }
 
     private void interrupt(Run run, Interrupt why) {

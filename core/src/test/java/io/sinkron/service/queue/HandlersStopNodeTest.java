@@ -40,7 +40,8 @@ class HandlersStopNodeTest {
                 MessageQueue<String> queue = node.queue(name, Codec.utf8());
                 queue.send("one");
                 queue.send("two");
-                queue.subscribe(handler, ConsumerOptions.defaults().concurrency(2).closeTimeout(LONG));
+                queue.subscribe(
+                        handler, ConsumerOptions.defaults().concurrency(2).closeTimeout(LONG));
             }
             stopped.await();
         } finally {

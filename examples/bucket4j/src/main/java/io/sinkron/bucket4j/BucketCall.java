@@ -24,8 +24,9 @@ final class BucketCall<T> {
         this.request = request;
         this.deadlineNanos = deadlineNanos;
         // Bucket4j creates an absent bucket by a second command, while its caller waits for a stage of the first.
-        this.awaited =
-                request.getCommand().isInitializationCommand() ? AwaitedFuture.ofComposing() : new CompletableFuture<>();
+        this.awaited = request.getCommand().isInitializationCommand()
+                ? AwaitedFuture.ofComposing()
+                : new CompletableFuture<>();
         this.result = new AwaitedFuture<>(awaited);
     }
 

@@ -101,7 +101,8 @@ final class ListenerParameters {
                 conversions.canConvert(from, to), "the header '" + name + "' is a text, and can't become a " + to);
         return delivery -> {
             String sent = delivery.headers().get(name);
-            String text = sent == null || (sent.isEmpty() && type.isPrimitive() && otherwise != null) ? otherwise : sent;
+            String text =
+                    sent == null || (sent.isEmpty() && type.isPrimitive() && otherwise != null) ? otherwise : sent;
             Assert.isTrue(text != null || !isRequired, () -> "the header '" + name + "' is missing");
             try {
                 return conversions.convert(text, from, to);
@@ -115,7 +116,8 @@ final class ListenerParameters {
     private static boolean isOptional(MethodParameter parameter) {
         return parameter.isOptional()
                 || Stream.of(parameter.getParameter().getAnnotatedType().getAnnotations())
-                        .anyMatch(found -> found.annotationType().getSimpleName().equals("Nullable"));
+                        .anyMatch(
+                                found -> found.annotationType().getSimpleName().equals("Nullable"));
     }
 
     Type valueType() {

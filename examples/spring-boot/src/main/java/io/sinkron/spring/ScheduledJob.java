@@ -26,7 +26,8 @@ import org.springframework.util.StringUtils;
  * @param hasFixedDelay whether the next run is due only after the last one has ended, however long that takes
  */
 @NullMarked
-record ScheduledJob(String name, List<LongUnaryOperator> schedules, Optional<JobAttempts> attempts, boolean hasFixedDelay) {
+record ScheduledJob(
+        String name, List<LongUnaryOperator> schedules, Optional<JobAttempts> attempts, boolean hasFixedDelay) {
     private static final long MAX_EARLY_MILLIS = 60_000;
 
     /** @throws IllegalStateException if the method or its annotations are wrong */

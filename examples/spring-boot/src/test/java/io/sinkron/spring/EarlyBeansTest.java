@@ -79,7 +79,8 @@ class EarlyBeansTest {
     private static void assertSteps(List<String> expected, Object... parts) throws InterruptedException {
         STEPS.clear();
         try (var app = Apps.start(parts)) {
-            assertEquals(Set.of("alerts"), app.getBean(QueueListenerRegistry.class).ids());
+            assertEquals(
+                    Set.of("alerts"), app.getBean(QueueListenerRegistry.class).ids());
             app.getBean(QueueSender.class).send("alerts", "disk");
             for (String step : expected) {
                 assertEquals(step, STEPS.take());
@@ -121,10 +122,12 @@ class EarlyBeansTest {
         try (var app = Apps.start(Accounts.class, TwoInstances.Database.class, NeedsTransactions.class)) {
             List<String> commits = new ArrayList<>();
             Runnable losesLock = () -> {
-                TwoInstances.transaction(app).executeWithoutResult(status -> CurrentLock.get().close());
+                TwoInstances.transaction(app)
+                        .executeWithoutResult(status -> CurrentLock.get().close());
                 commits.add("without the lock");
             };
-            assertThrows(NotHolderException.class, () -> app.getBean(Accounts.class).change(losesLock));
+            assertThrows(
+                    NotHolderException.class, () -> app.getBean(Accounts.class).change(losesLock));
             assertEquals(List.of(), commits);
         }
     }

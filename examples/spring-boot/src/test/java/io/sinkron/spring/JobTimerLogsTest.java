@@ -48,7 +48,9 @@ class JobTimerLogsTest {
             });
             begun.await();
             node.shutdown(Duration.ofMillis(400));
-            Apps.await("the warning", () -> logs.with("WARN", "'long'", "interrupted").size() == 1);
+            Apps.await(
+                    "the warning",
+                    () -> logs.with("WARN", "'long'", "interrupted").size() == 1);
         }
     }
 }

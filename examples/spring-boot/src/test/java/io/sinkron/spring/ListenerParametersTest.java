@@ -82,8 +82,13 @@ class ListenerParametersTest {
     void springsMessageHasTheValueAndTheHeaders() throws InterruptedException {
         assertEquals(
                 List.of(List.of(ORDER), "answers", "7"),
-                arguments("message", Message.of(List.of(ORDER)).header("replyChannel", "answers").header("id", "7")));
-        assertEquals(List.of(ORDER, "7", "7"), arguments("headers", Message.of(ORDER).header("tenant", "7")));
+                arguments(
+                        "message",
+                        Message.of(List.of(ORDER))
+                                .header("replyChannel", "answers")
+                                .header("id", "7")));
+        assertEquals(
+                List.of(ORDER, "7", "7"), arguments("headers", Message.of(ORDER).header("tenant", "7")));
     }
 
     @Test
@@ -93,7 +98,10 @@ class ListenerParametersTest {
                 List.of("7", 7L, Optional.of(7L), true, 1),
                 arguments(
                         "optional",
-                        Message.of(ORDER).header("tenant", "7").header("urgent", "true").header("copies", "")));
+                        Message.of(ORDER)
+                                .header("tenant", "7")
+                                .header("urgent", "true")
+                                .header("copies", "")));
     }
 
     @Test

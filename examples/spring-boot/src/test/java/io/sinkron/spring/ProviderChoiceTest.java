@@ -163,7 +163,9 @@ class ProviderChoiceTest {
         try (Logs logs = new Logs();
                 var app = AddedStarterTest.startWithOnly(provider, parts)) {
             CacheManager manager = app.getBeanProvider(CacheManager.class).getIfAvailable();
-            return (manager == null ? "none" : manager.getClass().getSimpleName().replace("CacheManager", ""))
+            return (manager == null
+                            ? "none"
+                            : manager.getClass().getSimpleName().replace("CacheManager", ""))
                     + "!".repeat(logs.with("WARN", "spring.cache.type").size());
         }
     }
@@ -243,7 +245,9 @@ class ProviderChoiceTest {
         TestContextManager spring = new TestContextManager(Replacing.class);
         spring.prepareTestInstance(test);
         try {
-            assertInstanceOf(OwnCacheManager.class, test.caches).getCache("prices").put("tea", 7);
+            assertInstanceOf(OwnCacheManager.class, test.caches)
+                    .getCache("prices")
+                    .put("tea", 7);
             assertEquals(7, test.prices.price("tea", new AtomicInteger(1)));
         } finally {
             spring.getTestContext().markApplicationContextDirty(null);

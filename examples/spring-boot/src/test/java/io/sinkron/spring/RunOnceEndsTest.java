@@ -143,7 +143,9 @@ class RunOnceEndsTest {
                 return null;
             });
             var locks = cluster.node("n1").locks().administration();
-            Apps.await("the successor waits", () -> !locks.status("invoices").waiters().isEmpty());
+            Apps.await(
+                    "the successor waits",
+                    () -> !locks.status("invoices").waiters().isEmpty());
             app.close();
             waiting.join();
             assertEquals(1, runs.get());
@@ -159,14 +161,18 @@ class RunOnceEndsTest {
                 var app = Apps.start(node, Jobs.class, ThreadPoolTaskScheduler.class, "attempts=4");
                 var successor = Apps.start(node, Jobs.class, "attempts=4");
                 Logs logs = new Logs()) {
-            closeDuring(app, () -> app.getBean(Jobs.class).invoices(() -> {
-                if (runs.get() < 2) {
-                    failAttempt();
-                }
-                handOver();
-            }));
+            closeDuring(
+                    app,
+                    () -> app.getBean(Jobs.class).invoices(() -> {
+                        if (runs.get() < 2) {
+                            failAttempt();
+                        }
+                        handOver();
+                    }));
             assertEquals(1, logs.with("WARN", "no instance waits").size(), logs::toString);
-            assertThrows(IllegalStateException.class, () -> successor.getBean(Jobs.class).invoices(this::failAttempt));
+            assertThrows(
+                    IllegalStateException.class,
+                    () -> successor.getBean(Jobs.class).invoices(this::failAttempt));
             assertEquals(4, runs.get());
             assertEquals(List.of(), node.cluster().findings());
         }
@@ -195,13 +201,15 @@ class RunOnceEndsTest {
     void aJobThatNeverAsksKeepsItsRetriesDuringTheShutdown() {
         try (Sinkron node = Sinkron.inMemory();
                 var app = Apps.start(node, Jobs.class, ThreadPoolTaskScheduler.class, "attempts=2")) {
-            closeDuring(app, () -> app.getBean(Jobs.class).invoices(() -> {
-                begun.complete(null);
-                Apps.await("the shutdown", app::isClosed);
-                if (runs.incrementAndGet() == 1) {
-                    throw new IllegalStateException("no database");
-                }
-            }));
+            closeDuring(
+                    app,
+                    () -> app.getBean(Jobs.class).invoices(() -> {
+                        begun.complete(null);
+                        Apps.await("the shutdown", app::isClosed);
+                        if (runs.incrementAndGet() == 1) {
+                            throw new IllegalStateException("no database");
+                        }
+                    }));
             assertEquals(2, runs.get());
         }
     }

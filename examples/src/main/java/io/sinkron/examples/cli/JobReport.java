@@ -58,7 +58,12 @@ final class JobReport {
     void print(PrintStream out) {
         Table table = new Table().row("JOB", "LAST-TICK", "TICK-TIME", "RECORDED", "RUNNING-AT", "FINDINGS");
         ticks.forEach((job, last) -> table.row(
-                job, last.path("tick").asText(), time(last.path("tick").asLong()), recorded(last), holder(job), codes(job)));
+                job,
+                last.path("tick").asText(),
+                time(last.path("tick").asLong()),
+                recorded(last),
+                holder(job),
+                codes(job)));
         table.print(out);
         out.println();
         findings.forEach(finding -> out.println(Table.printable(CheckCommand.line(finding))));

@@ -220,8 +220,10 @@ class RolesTest {
         new EventRoutes(cluster, PeerAccess.PLAIN).addTo(routes);
         try (HttpServer server = HttpServer.start(
                         new InetSocketAddress("127.0.0.1", 0), HttpLimits.DEFAULT, routes.build(), Map::of);
-                Stream<String> lines = events("http://127.0.0.1:" + server.port(), "node", role).body()) {
-            assertEquals(role.equals("read"), until(lines.iterator(), "lease-lost").contains(SECRET));
+                Stream<String> lines = events("http://127.0.0.1:" + server.port(), "node", role)
+                        .body()) {
+            assertEquals(
+                    role.equals("read"), until(lines.iterator(), "lease-lost").contains(SECRET));
         }
     }
 
@@ -229,7 +231,8 @@ class RolesTest {
     void serversWithOnlyAMonitorsTokenShareEventsAndTakeUpAStrongerToken(@TempDir Path own) throws Exception {
         String fromOther = "\"node\":\"n2\"";
         try (TokenServers two = new TokenServers(2, own, "monitor monitor");
-                Stream<String> ofMonitor = events(two.url(0), "cluster", "monitor").body()) {
+                Stream<String> ofMonitor =
+                        events(two.url(0), "cluster", "monitor").body()) {
             Iterator<String> monitor = ofMonitor.iterator();
             until(monitor, fromOther, "initial", "term");
             Files.move(

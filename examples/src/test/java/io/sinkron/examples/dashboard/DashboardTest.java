@@ -508,7 +508,8 @@ class DashboardTest {
             browser.awaitText(export, "shop-2");
             jobs.finish();
             browser.awaitText(export, "not running");
-            browser.evaluate("Object.assign(all('main input')[0], {value: 'report/'}).dispatchEvent(new Event('input'))");
+            browser.evaluate(
+                    "Object.assign(all('main input')[0], {value: 'report/'}).dispatchEvent(new Event('input'))");
             Browser.await("the search", () -> browser.texts("h1").equals(List.of("30 scheduled jobs")));
             noScriptHasFailed();
             open("waits", WIDE, "h1", "");
@@ -548,7 +549,8 @@ class DashboardTest {
             offered.addAll(visibleActions());
             picture("cache-" + role, WIDE);
             assertEquals(buttons, String.join(";", offered));
-            String refused = "performance.getEntries().filter(each => each.responseStatus === 403).map(each => each.name)";
+            String refused =
+                    "performance.getEntries().filter(each => each.responseStatus === 403).map(each => each.name)";
             assertEquals("[]", browser.evaluate(refused).toString());
             noScriptHasFailed();
             open("waits", WIDE, "h1", "");

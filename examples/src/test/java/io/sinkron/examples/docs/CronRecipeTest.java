@@ -35,7 +35,8 @@ class CronRecipeTest {
     static void compile(@TempDir Path directory) throws Exception {
         String page = Files.readString(Path.of("..", "docs", "locks.md"));
         int start = page.indexOf("import com.cronutils");
-        Path file = Files.writeString(directory.resolve("Cron.java"), page.substring(start, page.indexOf("```", start)));
+        Path file =
+                Files.writeString(directory.resolve("Cron.java"), page.substring(start, page.indexOf("```", start)));
         assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, "-proc:none", file.toString()));
         recipe = new URLClassLoader(new URL[] {directory.toUri().toURL()});
     }
@@ -84,7 +85,8 @@ class CronRecipeTest {
             for (int quarter = -100; quarter <= 16; quarter++) {
                 for (int millis = -1; millis <= 1; millis++) {
                     Instant after = change.plusSeconds(quarter * 900L).plusMillis(millis);
-                    assertEquals(expected.next(after), cron.next(after), () -> line + " in " + zone + " after " + after);
+                    assertEquals(
+                            expected.next(after), cron.next(after), () -> line + " in " + zone + " after " + after);
                 }
             }
         }

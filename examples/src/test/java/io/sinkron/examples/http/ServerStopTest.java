@@ -113,13 +113,15 @@ class ServerStopTest {
             ServerNode node = cluster.startServer();
             node.sinkron().locks().lock("report", Duration.ofSeconds(30));
             HttpServer server = (HttpServer) field(ServerNode.class, "server").get(node);
-            Connection broken = new Connection(HttpLimits.DEFAULT, request -> Pending.of(Response.noContent()), Map::of);
+            Connection broken =
+                    new Connection(HttpLimits.DEFAULT, request -> Pending.of(Response.noContent()), Map::of);
             field(HttpServer.class, "connections").set(server, new HashSet<>(Set.of(broken)));
             try {
                 assertThrows(NullPointerException.class, node::close);
                 assertTrue(cluster.member().locks().tryLock("report").isPresent());
             } finally {
-                EventLoopGroup loops = (EventLoopGroup) field(HttpServer.class, "loops").get(server);
+                EventLoopGroup loops =
+                        (EventLoopGroup) field(HttpServer.class, "loops").get(server);
                 var unused = loops.shutdownGracefully();
             }
         }

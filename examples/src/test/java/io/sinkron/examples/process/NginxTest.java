@@ -2,32 +2,32 @@ package io.sinkron.examples.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.sinkron.examples.http.Download;
+import io.sinkron.examples.http.HttpLimits;
+import io.sinkron.examples.http.HttpServer;
+import io.sinkron.examples.http.Pending;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.RawConnection;
 import io.sinkron.examples.testkit.Specification;
-import static org.junit.jupiter.api.Assertions.assertThrows;
+import java.io.ByteArrayInputStream;
 import java.io.File;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
-import java.io.ByteArrayInputStream;
-import java.net.URI;
-import java.net.InetSocketAddress;
-import java.util.Map;
-import io.sinkron.examples.http.HttpServer;
-import io.sinkron.examples.http.HttpLimits;
-import io.sinkron.examples.http.Pending;
-import io.sinkron.examples.http.Download;
-import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -89,7 +89,10 @@ class NginxTest {
         broken.close();
         InputStream cut = new SequenceInputStream(new ByteArrayInputStream(new byte[1 << 20]), broken);
         try (HttpServer server = HttpServer.start(
-                new InetSocketAddress("127.0.0.1", 0), HttpLimits.DEFAULT, request -> Pending.of(Download.of(cut)), Map::of)) {
+                new InetSocketAddress("127.0.0.1", 0),
+                HttpLimits.DEFAULT,
+                request -> Pending.of(Download.of(cut)),
+                Map::of)) {
             Process nginx = start(port, server.port());
             try {
                 awaitPort(nginx, port);

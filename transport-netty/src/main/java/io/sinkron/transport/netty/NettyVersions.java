@@ -43,7 +43,8 @@ final class NettyVersions {
     private static String onClassPath() {
         Set<String> versions = new TreeSet<>();
         try {
-            for (URL file : Collections.list(NettyVersions.class.getClassLoader().getResources(FILE))) {
+            for (URL file :
+                    Collections.list(NettyVersions.class.getClassLoader().getResources(FILE))) {
                 Properties facts = new Properties();
                 try (InputStream in = file.openStream()) {
                     facts.load(in);

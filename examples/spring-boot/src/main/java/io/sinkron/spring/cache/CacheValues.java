@@ -25,7 +25,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -50,6 +49,7 @@ final class CacheValues {
 
     /** So many puts are searched for a lost field, and then one in so many. A prime meets every step of a loop. */
     private static final int SEARCHED_PUTS = 101;
+
     private static final StoredJson NULL = new StoredJson(Bytes.utf8("null"), OptionalInt.empty(), List.of());
 
     /** Stands for the type of a collection or map that was put directly, and has only the JDK's classes. */

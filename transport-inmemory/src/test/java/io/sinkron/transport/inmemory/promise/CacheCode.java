@@ -49,13 +49,12 @@ final class CacheCode implements CacheWriter<String, String> {
             code.run();
             ran.complete(null);
         });
-        CompletableFuture<?> call =
-                switch (kind) {
-                    case LOADER -> cache.getAsync(key, PATIENT);
-                    case WRITER -> cache.putAsync(key, "value", PutOptions.DEFAULT, PATIENT);
-                    case FUNCTION -> cache.computeAsync(key, (same, old) -> run(key), UNWRITTEN, PATIENT);
-                    case LISTENER -> listenAndPut(key);
-                };
+        CompletableFuture<?> call = switch (kind) {
+            case LOADER -> cache.getAsync(key, PATIENT);
+            case WRITER -> cache.putAsync(key, "value", PutOptions.DEFAULT, PATIENT);
+            case FUNCTION -> cache.computeAsync(key, (same, old) -> run(key), UNWRITTEN, PATIENT);
+            case LISTENER -> listenAndPut(key);
+        };
         return call.thenCompose(answer -> ran);
     }
 

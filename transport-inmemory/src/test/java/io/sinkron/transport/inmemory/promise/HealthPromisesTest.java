@@ -198,7 +198,8 @@ class HealthPromisesTest {
         for (int second = 0; second < 20; second++) {
             pass(1);
             for (int node = 0; node < 3; node++) {
-                assertTrue(cluster(node).isReady(ServiceKind.LOCKS), cluster(node).findings()::toString);
+                assertTrue(
+                        cluster(node).isReady(ServiceKind.LOCKS), cluster(node).findings()::toString);
             }
         }
         assertTrue(held.stream().allMatch(LockHandle::isValid));

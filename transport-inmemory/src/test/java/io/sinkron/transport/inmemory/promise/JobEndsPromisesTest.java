@@ -133,10 +133,12 @@ class JobEndsPromisesTest {
         LockRequest request = LockRequest.exclusive(JOB);
         CompletableFuture<CancellationException> thrown = three.begin(
                 shop,
-                () -> assertThrows(CancellationException.class, () -> locks(shop).runUntilDone(request, 1, lock -> {
-                    workUntilTold(lock);
-                    throw new CancellationException("valid: " + lock.isValid());
-                })));
+                () -> assertThrows(
+                        CancellationException.class,
+                        () -> locks(shop).runUntilDone(request, 1, lock -> {
+                            workUntilTold(lock);
+                            throw new CancellationException("valid: " + lock.isValid());
+                        })));
         three.pass(ofMillis(200));
         assertFalse(thrown.isDone());
         three.run(shop, three.node(shop)::close);
@@ -221,7 +223,8 @@ class JobEndsPromisesTest {
         List<Long> before = lastTicks();
         three.pass(ofSeconds(14));
         for (int member = 0; member < 3; member++) {
-            assertNamesShopAndTick(findings(member, FindingCode.JOB_STUCK), begun.get(0).plusSeconds(2));
+            assertNamesShopAndTick(
+                    findings(member, FindingCode.JOB_STUCK), begun.get(0).plusSeconds(2));
         }
         assertEquals(before, lastTicks());
         three.pass(ofSeconds(3));

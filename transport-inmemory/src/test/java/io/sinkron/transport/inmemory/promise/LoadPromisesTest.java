@@ -252,7 +252,8 @@ class LoadPromisesTest {
         CallOptions brief = CallOptions.DEFAULT.within(SECOND);
         for (int host : List.of(0, 0, 1)) {
             var late = cluster.call(
-                    host, () -> caches.get(host).getAllAsync(List.of("k"), brief).get());
+                    host,
+                    () -> caches.get(host).getAllAsync(List.of("k"), brief).get());
             assertEquals(
                     "Unavailable: the read's timeout of PT1S has passed, but the load of the key k of the cache 'c'"
                             + " goes on, within its loadTimeout of PT10S; read again, or raise timeout",
@@ -261,7 +262,8 @@ class LoadPromisesTest {
         cluster.isolate(1);
         cluster.pass(SECOND.multipliedBy(3));
         var cutOff = assertThrows(
-                UnavailableException.class, () -> cluster.run(1, () -> caches.get(1).get("other")));
+                UnavailableException.class,
+                () -> cluster.run(1, () -> caches.get(1).get("other")));
         assertFalse(cutOff.getMessage().contains("loadTimeout"), cutOff::getMessage);
     }
 
