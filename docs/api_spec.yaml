@@ -837,6 +837,7 @@ paths:
       tags: [queues]
       operationId: dropQueue
       summary: Removes a queue with all that it knows.
+      description: Refused with 400 while redriven messages wait in the queue. The problem's `detail` names their target.
       responses:
         '204': {description: The queue is gone.}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -1208,7 +1209,13 @@ paths:
     delete:
       tags: [queues]
       operationId: purge
-      summary: Removes all messages that are ready, delayed or in flight, and the leaving ones that their target refuses.
+      summary: Removes all messages that are ready, delayed or in flight, and the dead letters that their target refuses.
+      description: Redriven messages stay until their target takes them, unless `discard_redriven` is set.
+      parameters:
+        - name: discard_redriven
+          in: query
+          description: Also removes the redriven messages that still wait for their target. Needs feature level 5.
+          schema: {type: boolean, default: false}
       responses:
         '200':
           description: How many were removed.

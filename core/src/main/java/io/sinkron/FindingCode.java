@@ -89,7 +89,7 @@ public enum FindingCode {
     /** Dead letters or redriven messages wait in a queue, because their target keeps refusing them. */
     MESSAGES_STUCK(
             WARNING,
-            "Make room in the target or raise its bound, or name another dead-letter queue. A purge of the source discards them.",
+            "Make room in the target or raise its bound, or name another dead-letter queue. A purge of the source discards dead letters, and redriven messages only with its option for them.",
             QUEUES),
     /** The member's event loop fell so far behind that calls were refused, or messages of other nodes dropped. */
     OVERLOADED(

@@ -15,11 +15,14 @@ public final class ClientVersion {
     /** The messages of release 0.3.0. */
     public static final int V2 = 2;
 
-    /** The messages of releases 0.4.0 and 0.5.0. */
+    /** The messages of release 0.4.0. */
     public static final int V3 = 3;
 
+    /** The messages of release 0.5.0. They add only the purge that discards redriven messages. */
+    public static final int V4 = 4;
+
     /** The highest version that this release knows. */
-    public static final int HIGHEST = V3;
+    public static final int HIGHEST = V4;
 
     private ClientVersion() {}
 
@@ -30,7 +33,7 @@ public final class ClientVersion {
 
     /** Returns the first version whose messages can carry what a feature level has added. */
     public static int ofLevel(int level) {
-        return Math.max(V1, Math.min(V3, level - 1));
+        return Math.max(V1, level - 1);
     }
 
     /**

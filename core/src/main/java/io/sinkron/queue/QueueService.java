@@ -146,8 +146,11 @@ public interface QueueService {
     CompletableFuture<Boolean> rescheduleAsync(String queue, String id, Duration delay, CallOptions options);
 
     /**
-     * Removes all messages that are ready, delayed or in flight. It also removes the dead letters and redriven messages
-     * that their target refuses during the call, because it is full, for example. Those that can move do move.
+     * Removes all messages that are ready, delayed or in flight. It also removes the dead letters that their target
+     * refuses during the call, because it is full, for example. Those that can move do move.
+     *
+     * <p>Redriven messages stay until their target takes them. {@link PurgeOptions#discardRedriven(boolean)} removes
+     * them too.
      *
      * @param queue the queue's name
      * @return how many were removed
@@ -156,7 +159,7 @@ public interface QueueService {
     long purge(String queue);
 
     /**
-     * Asynchronous {@link #purge}.
+     * Asynchronous {@link #purge(String)}.
      *
      * @param queue the queue's name
      * @param options how the call is made
@@ -165,9 +168,48 @@ public interface QueueService {
     CompletableFuture<Long> purgeAsync(String queue, CallOptions options);
 
     /**
+     * Removes the messages that {@link #purge(String)} removes, and those that the options add.
+     *
+     * <pre>{@code
+     * queues.purge("refunds-failed", PurgeOptions.defaults().discardRedriven(true));
+     * }</pre>
+     *
+     * <p>Redriven messages are discarded in steps, and other calls of this queue may wait meanwhile. If the call fails
+     * with {@link IndeterminateException}, repeat it to continue.
+     *
+     * @param queue the queue's name
+     * @param purge which further messages to remove
+     * @return how many were removed
+     * @throws io.sinkron.BadRequestException if an option needs a higher feature level than the cluster has
+     * @throws NoSuchQueueException if there is no such queue
+     */
+    default long purge(String queue, PurgeOptions purge) {
+        if (purge.discardRedriven()) {
+            throw new UnsupportedOperationException("discardRedriven");
+        }
+        return purge(queue);
+    }
+
+    /**
+     * Asynchronous {@link #purge(String, PurgeOptions)}.
+     *
+     * @param queue the queue's name
+     * @param purge which further messages to remove
+     * @param options how the call is made
+     * @return a future of the blocking form's result
+     */
+    default CompletableFuture<Long> purgeAsync(String queue, PurgeOptions purge, CallOptions options) {
+        return purge.discardRedriven()
+                ? CompletableFuture.failedFuture(new UnsupportedOperationException("discardRedriven"))
+                : purgeAsync(queue, options);
+    }
+
+    /**
      * Removes a queue with all its messages and settings.
      *
      * @param queue the queue's name
+     * @throws io.sinkron.BadRequestException if redriven messages still wait in the queue. The exception names their
+     *     target. Let them arrive, or {@linkplain PurgeOptions#discardRedriven(boolean) discard them} first
      * @throws NoSuchQueueException if there is no such queue
      */
     void drop(String queue);
@@ -212,7 +254,7 @@ public interface QueueService {
      *
      * <p>Messages wait here while the other queue is full. If this queue is full too, they don't wait for the messages
      * that are leaving the other queue, because those may be waiting for room here. The other queue then exceeds its
-     * bound by these leaving messages for a while.
+     * bound by these leaving messages, until they can move. A queue with a {@code maxBytes} always counts as full here.
      *
      * @param queue the queue's name
      * @param to the other queue; created if need be

@@ -43,6 +43,7 @@ public final class QueueWire {
     private static final int DEQUEUE_SUSPECTS_ALONE = 3;
     private static final int DEQUEUE_RESERVING = 4;
     private static final int DRAW_TICKET = 5;
+    private static final int PURGE_WITH_REDRIVEN = 6;
 
     // Flags beside a message's priority, from feature level 2 on. Earlier releases refuse them as a wrong priority.
     private static final int RESERVED = 0x20;
@@ -117,6 +118,8 @@ public final class QueueWire {
             out.u8(DESCRIBE);
         } else if (request instanceof QueueRequest.DrawTicket) {
             out.u8(DRAW_TICKET);
+        } else if (request instanceof QueueRequest.PurgeWithRedriven) {
+            out.u8(PURGE_WITH_REDRIVEN);
         } else {
             throw new IllegalArgumentException(
                     "no encoding for " + request.getClass().getName());
@@ -143,6 +146,7 @@ public final class QueueWire {
             case DEQUEUE_RESERVING -> readDequeue(in, Kind.RESERVING);
             case DESCRIBE -> new QueueRequest.Describe();
             case DRAW_TICKET -> new QueueRequest.DrawTicket();
+            case PURGE_WITH_REDRIVEN -> new QueueRequest.PurgeWithRedriven();
             default -> throw in.malformed("no request to a queue has the kind " + kind);
         };
     }

@@ -51,6 +51,8 @@ public record NeededLevel(int level, String feature) {
             return of(operate.operation());
         } else if (request instanceof QueueRequest.DrawTicket) {
             return SEND_LATEST;
+        } else if (request instanceof QueueRequest.PurgeWithRedriven) {
+            return new NeededLevel(FeatureLevel.V5, "discardRedriven");
         }
         return request instanceof QueueRequest.Dequeue dequeue && dequeue.max() == 0 ? WATCH : ANY;
     }

@@ -187,12 +187,12 @@ final class OwnerState {
     }
 
     /**
-     * Takes a transfer that its target has refused. Its messages are discarded if the answer of a purge is waiting,
-     * and count in that answer.
+     * Takes a transfer that its target has refused. Dead letters are discarded if the answer of a purge is waiting,
+     * and count in that answer. Redriven messages stay, because their redrive has reported them as moved.
      */
     void refused(OwnedQueue queue, MoveTransfer transfer, long now) {
         for (Work work : queue.holding) {
-            if (!work.isFinished() && work.answer instanceof QueueAnswer.Purged purged) {
+            if (transfer.isOfDeadLetters() && !work.isFinished() && work.answer instanceof QueueAnswer.Purged purged) {
                 queue.arrived = transfer.refused();
                 queue.hasMoved = true;
                 work.answer = new QueueAnswer.Purged(purged.count() + queue.arrived.size());
@@ -352,7 +352,12 @@ final class OwnerState {
          *
          * @param work the request of the operation; null for the owner's own operations
          */
-        record Step(Purpose purpose, QueueOp operation, Work work) {}
+        record Step(Purpose purpose, QueueOp operation, Work work) {
+            /** Whether a further step of a {@link Removal} must follow this one before any other request. */
+            boolean preparesRemoval() {
+                return work != null && work.removal != null && work.removal.isPreparedBy(operation);
+            }
+        }
 
         final String name;
 

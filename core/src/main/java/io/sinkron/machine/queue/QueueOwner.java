@@ -589,8 +589,11 @@ final class QueueOwner {
             received(queue, step.work(), received, now);
         } else if (answer instanceof QueueAnswer.Redriven redriven) {
             redriven(queue, step, redriven, now);
+        } else if (step.preparesRemoval()) {
+            prepared(queue, step, answer);
         } else if (step.purpose() == Purpose.REQUEST) {
-            answered(queue, step.work(), answer, now);
+            Work work = step.work();
+            answered(queue, work, work.removal == null ? answer : work.removal.total(answer), now);
         } else if (answer instanceof QueueAnswer.Swept swept) {
             swept(queue, swept, now);
         } else if (step.purpose() == Purpose.READ_SETTINGS) {
@@ -733,6 +736,18 @@ final class QueueOwner {
         }
     }
 
+    /** Queues the next step of a removal before all other requests, or ends a refused drop. */
+    private void prepared(OwnedQueue queue, Step step, QueueAnswer answer) {
+        Work work = step.work();
+        if (!work.isFinished()) {
+            work.maybeDone |= step.operation() instanceof QueueOp.ForgetMoves;
+            work.removal
+                    .prepared(step.operation(), answer)
+                    .ifPresentOrElse(
+                            refusal -> state.finish(work, refusal), () -> requeue(queue, List.of(step), false));
+        }
+    }
+
     private void answered(OwnedQueue queue, Work work, QueueAnswer answer, long now) {
         boolean startsMoves = false;
         if (answer instanceof QueueAnswer.Enqueued && work.request instanceof QueueRequest.Operate operate) {
@@ -746,7 +761,7 @@ final class QueueOwner {
         } else if (answer instanceof QueueAnswer.Configured) {
             state.beginRound(queue);
         } else if (answer instanceof QueueAnswer.Purged && isPurge(work) && queue.hasMoves) {
-            // The purge also discards what the targets refuse, so a whole round must follow the present one.
+            // The purge also discards refused dead letters, so a whole round must follow the present one.
             startsMoves = true;
             queue.hasMoved = true;
             state.beginRound(queue);
@@ -779,7 +794,9 @@ final class QueueOwner {
     }
 
     private static boolean isPurge(Work work) {
-        return work.request instanceof QueueRequest.Operate operate && operate.operation() instanceof QueueOp.Purge;
+        return work.request instanceof QueueRequest.Operate operate
+                ? operate.operation() instanceof QueueOp.Purge
+                : work.request instanceof QueueRequest.PurgeWithRedriven;
     }
 
     /** Notes when a message that was returned or rescheduled with a delay is due. */
@@ -915,10 +932,15 @@ final class QueueOwner {
             if (!queue.watches.isEmpty() && !steps.isEmpty() && !endsWithSweep(steps)) {
                 addSweep(queue, steps);
             }
-            if (queue.hasMoves && queue.transfer == null && !queue.isMoveBackingOff) {
+            if (queue.hasMoves && queue.transfer == null && !queue.isMoveBackingOff && !isDiscarding(steps)) {
                 steps.add(new Step(Purpose.TAKE_MOVES, new QueueOp.TakeMoves(queue.movesBehind, MOVES_LIMIT), null));
             }
             return steps;
+        }
+
+        /** Whether a purge is discarding the messages that a new transfer would take. */
+        private static boolean isDiscarding(List<Step> steps) {
+            return steps.stream().anyMatch(step -> step.preparesRemoval() && isPurge(step.work()));
         }
 
         /** Asks an uncertain queue whether it has deliveries at all, so that not every session's end must visit it. */
@@ -968,10 +990,13 @@ final class QueueOwner {
                 if (work.needsSweep() && !endsWithSweep(steps)) {
                     addSweep(queue, steps);
                 }
-                steps.add(new Step(Purpose.REQUEST, work.operation(nonces, level), work));
+                Step step = new Step(Purpose.REQUEST, work.operation(nonces, level), work);
+                steps.add(step);
                 hint(queue, readied(work.request));
                 if (queue.alone > 0) {
                     queue.alone--;
+                    return;
+                } else if (step.preparesRemoval()) {
                     return;
                 }
             }

@@ -65,4 +65,7 @@ public sealed interface QueueRequest {
 
     /** Returns a {@link QueueReply.Drawn}, also for a queue that doesn't exist. Changes nothing in the queue. */
     record DrawTicket() implements QueueRequest {}
+
+    /** Removes the redriven messages that wait for their targets, and then purges the queue. */
+    record PurgeWithRedriven() implements QueueRequest {}
 }

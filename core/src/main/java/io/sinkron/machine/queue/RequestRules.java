@@ -235,9 +235,9 @@ public final class RequestRules {
 
     /** Whether a request changes nothing, or nothing that its caller must know of if the answer gets lost. */
     public static boolean isHarmless(QueueRequest request) {
-        return !(request instanceof QueueRequest.Operate operate)
-                || operate.operation() instanceof QueueOp.Peek
-                || operate.operation() instanceof QueueOp.Stats;
+        return request instanceof QueueRequest.Operate operate
+                ? operate.operation() instanceof QueueOp.Peek || operate.operation() instanceof QueueOp.Stats
+                : !(request instanceof QueueRequest.PurgeWithRedriven);
     }
 
     /**

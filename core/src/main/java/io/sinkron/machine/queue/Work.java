@@ -69,6 +69,9 @@ final class Work {
     /** Whether an earlier attempt at the store may have had an effect. */
     boolean maybeDone;
 
+    /** The steps of a request that looks for redriven messages first; null for all others. */
+    final Removal removal;
+
     /** The next step of a redrive that has begun; null before and for everything else. */
     private QueueOp.Redrive nextStep;
 
@@ -114,6 +117,7 @@ final class Work {
             long sequence) {
         this.queue = queue;
         this.request = request;
+        this.removal = Removal.of(queue, request);
         this.sizeBytes = RequestRules.sizeBytes(request);
         this.deadline = deadline;
         this.call = call;
@@ -145,6 +149,8 @@ final class Work {
     QueueOp operation(Nonces nonces, int level) {
         if (request instanceof QueueRequest.Dequeue dequeue) {
             return dequeue.receive(nonces.next());
+        } else if (removal != null) {
+            return removal.takeStep();
         } else if (request instanceof QueueRequest.Operate operate) {
             if (maybeDone && level >= FeatureLevel.V2 && operate.operation() instanceof QueueOp.Ack ack) {
                 return new QueueOp.Ack(ack.receipts(), true);

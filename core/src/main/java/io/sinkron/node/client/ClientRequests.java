@@ -8,6 +8,7 @@ import io.sinkron.machine.client.ClientLimits;
 import io.sinkron.machine.client.ClientMessage;
 import io.sinkron.machine.client.ClientRequest;
 import io.sinkron.machine.client.ClientRules;
+import io.sinkron.machine.queue.NeededLevel;
 import io.sinkron.machine.queue.QueueRequest;
 import io.sinkron.machine.queue.QueueTable;
 import io.sinkron.machine.queue.RequestRules;
@@ -186,7 +187,9 @@ final class ClientRequests {
 
     private void send(Open open, long now) {
         if (open.request.version() > link.version()) {
-            String name = open.request.getClass().getSimpleName();
+            String name = open.request instanceof ClientRequest.ToQueue to
+                    ? NeededLevel.of(to.request()).feature()
+                    : open.request.getClass().getSimpleName();
             boolean mayHaveEffect = open.attempt > 1 && !isHarmless(open.request);
             Refusal refusal = ClientVersion.tooLow(name, open.request.version(), link.version());
             end(open, mayHaveEffect ? new Refusal.OutcomeUnknown(refusal.detail()) : refusal);
@@ -347,6 +350,9 @@ final class ClientRequests {
     }
 
     private static boolean isRepeatable(ClientRequest request) {
+        if (request instanceof ClientRequest.ToQueue to && to.request() instanceof QueueRequest.PurgeWithRedriven) {
+            return false;
+        }
         return request.operation()
                 .map(operation -> operation instanceof QueueOp.Enqueue
                         || operation instanceof QueueOp.Ack

@@ -16,6 +16,7 @@ import io.sinkron.node.Call;
 import io.sinkron.queue.ClientQueues;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageState;
+import io.sinkron.queue.PurgeOptions;
 import io.sinkron.queue.QueueService;
 import io.sinkron.queue.QueueService.MessagePage;
 import io.sinkron.queue.QueueService.QueuePage;
@@ -467,6 +468,14 @@ public final class Queues implements QueueService, ClientQueues {
     }
 
     @Override
+    public CompletableFuture<Long> purgeAsync(String queue, PurgeOptions purge, CallOptions options) {
+        return Objects.requireNonNull(purge, "purge").discardRedriven()
+                ? request(queue, new QueueRequest.PurgeWithRedriven(), options, QueueAnswer.Purged.class)
+                        .thenApply(QueueAnswer.Purged::count)
+                : purgeAsync(queue, options);
+    }
+
+    @Override
     public CompletableFuture<Void> dropAsync(String queue, CallOptions options) {
         return operate(queue, new QueueOp.Drop(), options, QueueAnswer.Done.class)
                 .thenAccept(done -> {});
@@ -526,6 +535,11 @@ public final class Queues implements QueueService, ClientQueues {
     @Override
     public long purge(String queue) {
         return Blocking.join(() -> purgeAsync(queue, CallOptions.DEFAULT));
+    }
+
+    @Override
+    public long purge(String queue, PurgeOptions purge) {
+        return Blocking.join(() -> purgeAsync(queue, purge, CallOptions.DEFAULT));
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.sinkron.queue.ClientQueues;
 import io.sinkron.queue.ClientQueues.ClientMessage;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageState;
+import io.sinkron.queue.PurgeOptions;
 import io.sinkron.queue.QueueService;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.QueueOp;
@@ -210,7 +211,8 @@ final class QueueRoutes {
     }
 
     private Pending<Response> purge(Request request) {
-        return Pending.of(queues.purgeAsync(Input.queue(request), Input.options(request)))
+        PurgeOptions purge = PurgeOptions.defaults().discardRedriven(Input.flag(request, "discard_redriven"));
+        return Pending.of(queues.purgeAsync(Input.queue(request), purge, Input.options(request)))
                 .map(count -> Response.ok(w -> w.integer("purged", count)));
     }
 

@@ -232,6 +232,11 @@ final class QueueAdminCommands {
     /** {@code queue purge NAME}. */
     @Command(name = "purge", description = "Removes all messages of a queue for good, also those in flight.")
     static final class Purge extends OfQueue {
+        @Option(
+                names = "--discard-redriven",
+                description = "Also removes the redriven messages that still wait for their target.")
+        private boolean discardRedriven;
+
         Purge(Streams streams) {
             super(streams);
         }
@@ -239,7 +244,7 @@ final class QueueAdminCommands {
         @Override
         JsonNode ask(ApiClient api) {
             api.call("GET", path(""), null);
-            return api.callOnce("DELETE", path("/messages"), null);
+            return api.callOnce("DELETE", path(discardRedriven ? "/messages?discard_redriven=true" : "/messages"), null);
         }
 
         @Override

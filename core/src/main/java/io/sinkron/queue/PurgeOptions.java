@@ -1,0 +1,52 @@
+package io.sinkron.queue;
+
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The options of a {@linkplain QueueService#purge(String, PurgeOptions) purge}. Immutable.
+ *
+ * <pre>{@code
+ * node.queues().purge("refunds-failed", PurgeOptions.defaults().discardRedriven(true));
+ * }</pre>
+ */
+@NullMarked
+public final class PurgeOptions {
+    private static final PurgeOptions SPARING = new PurgeOptions(false);
+    private static final PurgeOptions DISCARDING = new PurgeOptions(true);
+
+    private final boolean discardRedriven;
+
+    private PurgeOptions(boolean discardRedriven) {
+        this.discardRedriven = discardRedriven;
+    }
+
+    /** {@return the options of a purge that spares redriven messages} */
+    public static PurgeOptions defaults() {
+        return SPARING;
+    }
+
+    /**
+     * Sets whether the purge also removes the redriven messages that still wait in the queue, whatever their targets
+     * are. Use it after a mistaken redrive, or for messages that are too large for their target. It needs feature level
+     * 5.
+     *
+     * <p>Messages that have arrived stay in their target. A batch that is being transferred during the call may still
+     * arrive, although the purge counts it.
+     *
+     * @param discard true to remove them for good; false by default
+     * @return the changed options
+     */
+    public PurgeOptions discardRedriven(boolean discard) {
+        return discard ? DISCARDING : SPARING;
+    }
+
+    /** {@return whether the purge also removes the redriven messages that still wait in the queue} */
+    public boolean discardRedriven() {
+        return discardRedriven;
+    }
+
+    @Override
+    public String toString() {
+        return "PurgeOptions[discardRedriven=" + discardRedriven + "]";
+    }
+}
