@@ -85,6 +85,10 @@ public interface MessageQueue<T> {
      * <p>The earlier message is replaced however long it has waited, also in a full queue. If a consumer has it and gives
      * it back, it is removed then. Plain sends to the group stay.
      *
+     * <p>From feature level 5 on, the new message takes the earlier one's place in line, so a key that keeps changing
+     * is delivered behind a backlog too. If the earlier one was delivered or is postponed, the new one goes to the end.
+     * It always waits for its quiet time, and for earlier plain sends to its group.
+     *
      * <p>A call that was cancelled or has ended as unknown never replaces the message of a call that began afterwards.
      * Like any such send, it may still be delivered.
      *

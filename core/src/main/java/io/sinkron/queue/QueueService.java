@@ -252,6 +252,9 @@ public interface QueueService {
     /**
      * Moves ready messages to another queue, such as dead letters back to the queue that they came from.
      *
+     * <p>It takes the messages by priority. From feature level 5 on it takes the earlier ready messages of a group
+     * before a later one, so the group keeps its order. They count towards {@code max}.
+     *
      * <p>Messages wait here while the other queue is full. If this queue is full too, they don't wait for the messages
      * that are leaving the other queue, because those may be waiting for room here. The other queue then exceeds its
      * bound by these leaving messages, until they can move. A queue with a {@code maxBytes} always counts as full here.
@@ -277,6 +280,7 @@ public interface QueueService {
 
     /**
      * Moves selected messages to another queue, such as the dead letters whose cause is mended. Those that aren't ready stay.
+     * So do the other messages of their groups, even earlier ones.
      *
      * @param queue the queue's name
      * @param to the other queue; created if need be

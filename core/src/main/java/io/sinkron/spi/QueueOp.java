@@ -114,6 +114,9 @@ public sealed interface QueueOp {
              * delayed. A version that is in flight is removed when it would return to the queue. The group's other
              * messages stay. The new version may use the room of the one that it replaces.
              *
+             * <p>From feature level 5 on it also takes that version's place among the ready messages, unless that
+             * version was delivered or is postponed. Its own delay and the order of its group still apply.
+             *
              * <p>If the group has a version with a higher {@link VersionTicket}, in any state, the new message counts as
              * replaced already. It gets an id, needs no room, and removes nothing.
              */
@@ -330,6 +333,9 @@ public sealed interface QueueOp {
      * Marks ready messages as leaving for another queue, the first ones by place: at most {@code max}, and at most {@link #MAX_STEP} in one operation, so
      * that a long queue isn't held up by it. The owner repeats it as {@link #after} says.
      *
+     * <p>From feature level 5 on, and without {@code ids}, the earlier ready messages of a group are marked before each
+     * message of that group, in the order of their sends. They count towards both limits.
+     *
      * @param to the other queue's name
      * @param max 0 for all
      * @param through the sequence of the last message that may be taken, from the answer to the step before. Messages
@@ -467,7 +473,8 @@ public sealed interface QueueOp {
      *
      * @param rank for ready messages 9 minus the priority; else when the delay or the delivery ends, in milliseconds, and {@link #MOVING} for a message
      *     on its way to another queue
-     * @param sequence the number of the message in its queue. A postponed message has a new one while it is ready
+     * @param sequence the number of the message in its queue. A postponed message has a new one while it is ready,
+     *     and a version may have that of the version that it has replaced
      */
     record Place(long rank, long sequence) {
         /** The rank of messages that wait for another queue: behind all times. */

@@ -50,7 +50,8 @@ public interface QueueStore extends Adapter, AutoCloseable {
      * Level 4 adds {@link QueueOp.Enqueue#kind}, {@link QueueOp.Enqueue#ticket} and
      * {@link QueueOp.Configure#isOnlyIfAbsent}. It also changes two rules of order once {@link #featureLevel} has
      * reported it: a postponed message stands behind those that were ready before it, and a group keeps the order of its
-     * sends whatever their priorities are.
+     * sends whatever their priorities are. Level 5 adds no operation, and changes two more rules of order: see
+     * {@link QueueOp.Enqueue.Kind#LATEST} and {@link QueueOp.Redrive}.
      *
      * @return 2 unless it is overridden
      */

@@ -18,7 +18,8 @@ local MESSAGE = '>BI8I8Bc0I4c0'
 -- the marks plus NO_MARKS: the first byte of SPACE, which follows the consumer in a record of release 0.1.0
 local DELIVERY, NO_MARKS = '>I4I4BI8I2c0I4c0I4c0B', 32
 
--- A message's turn is its sequence, unless it was postponed. Then its delivery record has this mark, and the turn behind the marks: NO_TURN until it is ready.
+-- A message's turn is its sequence, unless it was postponed or has the turn of a replaced version. Then its delivery record has this mark, and the turn behind
+-- the marks: NO_TURN until a postponed message is ready.
 local TURNED, NO_TURN = 4, 0
 
 local BODY, DELIVERIES, READY, HELD, DELAYED, FLIGHT, EXPIRY

@@ -43,7 +43,8 @@ local function plus(list, score, value)
 end
 
 -- Puts stored messages where they belong: keys and messages in turn. Their id tags are one for all, or in a table by key. How many of them are delayed.
-local function place(coming, tags, now, retained)
+-- `turn` is for a single version that takes the turn of the one that it replaces.
+local function place(coming, tags, now, retained, turn)
   local bodies, ready, held, delayed, expiring = NONE, NONE, NONE, NONE, NONE
   local members, dedups, ages, grouped = NONE, NONE, NONE, {}
   local hasOneTag = type(tags) == 'string'
@@ -58,6 +59,9 @@ local function place(coming, tags, now, retained)
     bytes.add(#bodies[#bodies], 1)
     local number = tonumber(k, 16)
     count(number, 1)
+    if turn then
+      saveDelivery(k, { deliveries = 0, failures = 0, priority = priority, expires = expires, claim = '', group = group, consumer = '', turn = turn })
+    end
     if delay > 0 then
       delayed = plus(delayed, now + delay, k)
     elseif group == '' and priority == PLAIN_PRIORITY and expires == 0 and #m <= PLAIN_BYTES and fitsRun(number, 1) then
@@ -65,7 +69,7 @@ local function place(coming, tags, now, retained)
     elseif group == '' then
       ready = plus(ready, placeOf(k, priority), k)
     else
-      held = plus(held, placeOf(k, priority), k)
+      held = plus(held, placeOf(k, priority, turn), k)
     end
     if expires > 0 then
       expiring = plus(expiring, expires, k)
@@ -216,7 +220,7 @@ local function isAbove(ticket, other)
 end
 
 -- Makes a request's message the latest version of its group, and removes the version that isn't in flight. `coming` has only its key and itself, and
--- is emptied if the group has a version with a higher ticket.
+-- is emptied if the group has a version with a higher ticket. Sets `request.turn` if the message takes the turn of the removed version.
 -- Returns the refusal instead if the message doesn't fit even then. The second result is whether the group has a message that is no version.
 local function replaceVersion(request, coming)
   local k, message = coming[1], coming[2]
@@ -239,6 +243,9 @@ local function replaceVersion(request, coming)
   local followsPlain = #call('ZRANGEBYLEX', MEMBERS, first, first .. '\255', 'LIMIT', 0, #versions + 1) > #versions
   if m then
     remove(old, m, call('ZSCORE', DELAYED, old) and 'D' or 'R')
+    if level >= 5 and m.deliveries == 0 and not m.isMarked and m.turn ~= NO_TURN then
+      request.turn = m.turn or tonumber(old, 16)
+    end
   end
   write('ZADD', MEMBERS, 0, versionsOf(group) .. k)
   write('HSET', GROUPS, '*' .. k, request.ticket)
@@ -291,7 +298,7 @@ local function enqueueAll(requests, now)
   for i = 1, #requests do
     answers[i] = enqueue(requests[i], known, coming, tags, now)
   end
-  place(coming, tags, now, settings.retention)
+  place(coming, tags, now, settings.retention, requests[1].turn)
   local remembered = {}
   for i = 1, #requests do
     local request = requests[i]

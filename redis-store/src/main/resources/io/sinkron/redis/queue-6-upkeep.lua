@@ -207,6 +207,71 @@ local function readyThrough(through, limit)
   return keys
 end
 
+-- Returns a cursor for each priority that a group has: the start of its entries in MEMBERS, and the sequence of the next one, NEVER at the end.
+local function cursorsOf(group)
+  local prefix, cursors = prefixOf(group), {}
+  local member = startingWith(MEMBERS, prefix, 'LIMIT', 0, 1)[1]
+  while member do
+    local start = sub(member, 1, -13)
+    cursors[#cursors + 1] = { start = start, sequence = tonumber(sub(member, -12), 16) }
+    member = call('ZRANGEBYLEX', MEMBERS, '(' .. start .. '\255', '[' .. prefix .. '\255', 'LIMIT', 0, 1)[1]
+  end
+  return cursors
+end
+
+-- Moves a cursor to its next message that may be ready. A group may have very many delayed ones, so it skips those before the first turn in HELD. That
+-- misses none: only a cursor's first message can be in READY, or have a turn above its sequence.
+local function advance(cursor)
+  if not cursor.firstHeld then
+    local base = tonumber(sub(cursor.start, -1)) * PLACE
+    local held = call('ZRANGEBYSCORE', HELD, text(base), '(' .. text(base + PLACE), 'WITHSCORES', 'LIMIT', 0, 1)[2]
+    cursor.firstHeld = held and tonumber(held) - base or NEVER
+  end
+  local from = max(cursor.sequence + 1, cursor.firstHeld)
+  local member = from < NEVER
+    and call('ZRANGEBYLEX', MEMBERS, '[' .. cursor.start .. format('%012x', from), '[' .. cursor.start .. '\255', 'LIMIT', 0, 1)[1]
+  cursor.sequence = member and tonumber(sub(member, -12), 16) or NEVER
+end
+
+-- Returns the key of the earliest message that a group's cursors have before the key `k`, and moves on; nil for none.
+local function nextBefore(cursors, k)
+  local earliest, before = nil, tonumber(k, 16)
+  for i = 1, #cursors do
+    if cursors[i].sequence < before then
+      earliest, before = cursors[i], cursors[i].sequence
+    end
+  end
+  if earliest then
+    advance(earliest)
+    return format('%012x', before)
+  end
+end
+
+-- Puts the earlier ready messages of its group before each of these ready messages. Returns the first keys, up to the limit and within the budget.
+local function withEarlierOfGroups(ready, limit)
+  local keys, isTaken, cursors = {}, {}, {}
+  for i = 1, #ready do
+    local k = ready[i]
+    local message = not isTaken[k] and call('ZSCORE', HELD, k) and weighed(call('HGET', BODY, k))
+    local group = message and select(5, unpackStruct(MESSAGE, message))
+    if group then
+      cursors[group] = cursors[group] or cursorsOf(group)
+    end
+    while not isTaken[k] do
+      local earlier = group and nextBefore(cursors[group], k)
+      if not earlier or not isTaken[earlier] and (call('ZSCORE', HELD, earlier) or call('ZSCORE', READY, earlier)) then
+        keys[#keys + 1], isTaken[earlier or k] = earlier or k, true
+      elseif not isTaken[earlier] and isSpent(#keys) then
+        return keys
+      end
+      if #keys == limit then
+        return keys
+      end
+    end
+  end
+  return keys
+end
+
 -- Makes moves of ready messages.
 local function sendAway(keys, to)
   local messages = readAll(BODY, keys)
@@ -275,7 +340,11 @@ local function redrive(to, most, through, ids)
     if #ids > 0 then
       keys, next = readyOf(ids, next, min(some, CHUNK))
     else
-      keys = readyThrough(through, min(most - moved, some, CHUNK))
+      local limit = min(most - moved, some, CHUNK)
+      keys = readyThrough(through, limit)
+      if level >= 5 and call('EXISTS', HELD) == 1 then
+        keys = withEarlierOfGroups(keys, limit)
+      end
     end
     moved = moved + sendAway(keys, to)
     taken = taken + #keys

@@ -300,10 +300,14 @@ final class Deliveries {
         return new QueueAnswer.Purged(1);
     }
 
-    QueueAnswer redrive(QueueOp.Redrive op) {
+    /** @param keepsGroups whether the earlier ready messages of a group leave before its later ones */
+    QueueAnswer redrive(QueueOp.Redrive op, boolean keepsGroups) {
         long through = op.through() == 0 ? contents.sequence() : op.through();
         List<StoredMessage> leaving =
                 op.ids().isEmpty() ? contents.readyThrough(through, op.stepLimit()) : contents.readyOf(op.ids());
+        if (keepsGroups && op.ids().isEmpty()) {
+            leaving = contents.withEarlierOfGroups(leaving, op.stepLimit());
+        }
         for (StoredMessage message : leaving) {
             contents.remove(message);
             moving.add(new MovingMessage(message, op.to(), ""));

@@ -22,9 +22,11 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -234,6 +236,25 @@ final class QueueContents {
             }
         }
         return first;
+    }
+
+    /** Puts the earlier ready messages of its group before each of these ready messages, and returns the first ones. */
+    List<StoredMessage> withEarlierOfGroups(List<StoredMessage> ready, int limit) {
+        Set<StoredMessage> first = new LinkedHashSet<>();
+        Map<Group, Iterator<StoredMessage>> unseen = new HashMap<>();
+        for (StoredMessage message : ready) {
+            Group group = groupOf(message);
+            while (first.size() < limit && !first.contains(message)) {
+                StoredMessage next = group == null
+                        ? message
+                        : unseen.computeIfAbsent(group, g -> g.members.iterator())
+                                .next();
+                if (next.state == READY) {
+                    first.add(next);
+                }
+            }
+        }
+        return List.copyOf(first);
     }
 
     /** Returns a copy of those of these messages that are ready, including held-back ones. */
@@ -589,7 +610,10 @@ final class QueueContents {
         /** Its rank among the versions of its group; null if it is no version. Set before the message is added. */
         VersionTicket ticket;
 
-        /** Its position among the ready messages of its priority: its sequence, or a later one after a postponement. */
+        /**
+         * Its position among the ready messages of its priority: its sequence, a later one after a postponement, or the
+         * turn of the version that it has replaced.
+         */
         long turn;
 
         StoredMessage(
@@ -640,6 +664,14 @@ final class QueueContents {
 
         boolean isVersion() {
             return ticket != null;
+        }
+
+        /**
+         * Whether it has a turn that no consumer has used. A key whose versions keep failing would otherwise stay first
+         * in line, and starve the others.
+         */
+        boolean isAwaitingTurn() {
+            return deliveries == 0 && !isMarked && turn != NO_TURN;
         }
 
         boolean isExpired(long now) {

@@ -71,6 +71,8 @@ import java.util.Set;
  * is removed instead if its group has a later version. A moving message is no version. The enqueue's item says whether
  * the group has a message that is no version. If the group has a version with a higher ticket, the enqueue only takes a
  * sequence for its id. It is never refused for lack of room, and its item says nothing of other messages.
+ * From feature level 5 on, a version takes the turn of the one that its enqueue removes, unless that one has a counted
+ * delivery, is marked, or is postponed and not ready yet.
  *
  * <p><b>Sweep</b> changes at most {@code limit} messages, in this order:
  *
@@ -175,7 +177,8 @@ import java.util.Set;
  * ones. Their headers and the counter {@code dead} stay as they are. One operation moves at most
  * {@link QueueOp.Redrive#MAX_STEP} messages, and none with a turn above {@code through}; the answer has the
  * {@code through} that was used. With {@code ids} it moves the ready ones among them, regardless of {@code max} and
- * {@code through}.
+ * {@code through}. From feature level 5 on, a redrive without {@code ids} takes the earlier ready messages of a group
+ * before each message of that group, by sequence and whatever their turns are. They count towards the limits.
  *
  * <p>{@code Purge} keeps moving messages, dedup ids, remembered requests and counters. {@code Configure} changes only
  * the settings. {@code Pause} stops only deliveries.
@@ -500,7 +503,7 @@ public final class QueueTable extends ImageElement<QueueTable> {
         } else if (op instanceof QueueOp.ReturnConsumer end) {
             return deliveries.returnConsumer(end.consumer(), now);
         } else if (op instanceof QueueOp.Redrive redrive) {
-            return deliveries.redrive(redrive);
+            return deliveries.redrive(redrive, level >= FeatureLevel.V5);
         } else if (op instanceof QueueOp.Reschedule reschedule) {
             return deliveries.reschedule(reschedule, now);
         }
@@ -566,7 +569,7 @@ public final class QueueTable extends ImageElement<QueueTable> {
             items.add(
                     isOutdated
                             ? new QueueAnswer.Enqueued.Item(idOf(contents.nextSequence(), suffix), false)
-                            : store(message, isLatest ? op.ticket() : null, suffix, now));
+                            : store(message, isLatest ? op.ticket() : null, replaced, suffix, now));
         }
         QueueAnswer.Enqueued answer = new QueueAnswer.Enqueued(items);
         memory.answered(op, answer, now);
@@ -622,8 +625,12 @@ public final class QueueTable extends ImageElement<QueueTable> {
         return Long.toString(epoch, 36) + "-" + Long.toString(sequence, 36) + suffix;
     }
 
-    /** @param ticket null if the message is no version */
-    private QueueAnswer.Enqueued.Item store(NewMessage message, VersionTicket ticket, String idSuffix, long now) {
+    /**
+     * @param ticket null if the message is no version
+     * @param replaced the version that the message replaces; null for none
+     */
+    private QueueAnswer.Enqueued.Item store(
+            NewMessage message, VersionTicket ticket, StoredMessage replaced, String idSuffix, long now) {
         if (message.dedupId().isPresent()) {
             String known = memory.messageOf(message.dedupId().get(), now);
             if (known != null) {
@@ -642,6 +649,9 @@ public final class QueueTable extends ImageElement<QueueTable> {
                 now,
                 expiry(now, message.ttlMillis(), deliveries.settings().retentionMillis()));
         stored.ticket = ticket;
+        if (replaced != null && level >= FeatureLevel.V5 && replaced.isAwaitingTurn()) {
+            stored.turn = replaced.turn;
+        }
         if (message.delayMillis() > 0) {
             stored.state = MessageState.DELAYED;
             stored.dueMillis = now + message.delayMillis();

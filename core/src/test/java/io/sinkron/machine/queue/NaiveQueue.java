@@ -84,6 +84,9 @@ final class NaiveQueue {
     /** Whether the rules are those of feature level 4, and not those of level 2. */
     boolean isLevelFour;
 
+    /** Whether the rules of feature level 5 apply too. */
+    boolean isLevelFive;
+
     QueueAnswer apply(QueueOp op, long clock) {
         boolean reads = op instanceof QueueOp.Peek || op instanceof QueueOp.Stats || op instanceof QueueOp.TakeMoves;
         long now = exists ? Math.max(clock, mark) : clock;
@@ -210,6 +213,8 @@ final class NaiveQueue {
             List<Entry> leaving = in(MessageState.READY, PLACE).stream()
                     .filter(e ->
                             e.turn <= through && (o.ids().isEmpty() || o.ids().contains(e.id)))
+                    .flatMap(e -> isLevelFive && o.ids().isEmpty() ? readyOfGroupThrough(e) : Stream.of(e))
+                    .distinct()
                     .limit(o.max() == 0 ? QueueOp.Redrive.MAX_STEP : o.max())
                     .toList();
             leaving.forEach(e -> leave(e, o.to(), e.message.headers()));
@@ -394,7 +399,20 @@ final class NaiveQueue {
                                     .anyMatch(e ->
                                             !e.isVersion && e.message.group().equals(message.group()))));
         }
+        for (Entry old : replaced) {
+            if (isLevelFive && old.deliveries == 0 && !old.isMarked && !old.isPostponed) {
+                entries.get(entries.size() - 1).turn = old.turn;
+            }
+        }
         return answered(op, items, now);
+    }
+
+    private Stream<Entry> readyOfGroupThrough(Entry last) {
+        return last.message.group().isEmpty()
+                ? Stream.of(last)
+                : entries.stream()
+                        .filter(e -> e.message.group().equals(last.message.group()))
+                        .filter(e -> e.state == MessageState.READY && e.sequence <= last.sequence);
     }
 
     private QueueAnswer answered(QueueOp.Enqueue op, List<QueueAnswer.Enqueued.Item> items, long now) {

@@ -52,7 +52,7 @@ class QueueTableProperties {
                 .ofMaxSize(120);
     }
 
-    /** The step before which the level rises to 4. Many scripts end earlier. */
+    /** The number of steps until the level rises to 4, or from there to 5. Many scripts end earlier. */
     @Provide
     Arbitrary<Integer> rises() {
         return Arbitraries.of(0, 0, 10, 30, Integer.MAX_VALUE);
@@ -60,7 +60,10 @@ class QueueTableProperties {
 
     @Property(tries = 1_500, edgeCases = EdgeCasesMode.NONE)
     void theTableAnswersAsThePlainListDoes(
-            @ForAll("scripts") List<Step> steps, @ForAll boolean isFirstLevel, @ForAll("rises") int rise) {
+            @ForAll("scripts") List<Step> steps,
+            @ForAll boolean isFirstLevel,
+            @ForAll("rises") int rise,
+            @ForAll("rises") int nextRise) {
         int level = isFirstLevel ? FeatureLevel.V1 : FeatureLevel.V2;
         QueueTable table = new QueueTable("q", new ImageWalk());
         table.raiseLevel(level);
@@ -75,6 +78,11 @@ class QueueTableProperties {
                 table.raiseLevel(level);
                 script.raiseToLevelFour();
                 naive.isLevelFour = true;
+            }
+            if (level == FeatureLevel.V4 && i - rise == nextRise) {
+                level = FeatureLevel.V5;
+                table.raiseLevel(level);
+                naive.isLevelFive = true;
             }
             Step step = steps.get(i);
             clock += step.waitMillis;
