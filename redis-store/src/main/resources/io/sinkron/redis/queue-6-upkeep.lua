@@ -207,6 +207,35 @@ local function readyThrough(through, limit)
   return keys
 end
 
+-- Whether each group of these messages has one priority, and begins with them in this order. That is usual, and takes no command for each message.
+local function beginTheirGroups(keys, messages)
+  local prefixes, keysOf = {}, {}
+  for i = 1, #keys do
+    local group = messages[i] and select(5, unpackStruct(MESSAGE, messages[i])) or ''
+    if group ~= '' then
+      local prefix = prefixOf(group)
+      if not keysOf[prefix] then
+        prefixes[#prefixes + 1], keysOf[prefix] = prefix, {}
+      end
+      table.insert(keysOf[prefix], keys[i])
+    end
+  end
+  for _, prefix in ipairs(prefixes) do
+    local own = keysOf[prefix]
+    local members = startingWith(MEMBERS, prefix, 'LIMIT', '0', text(#own + 1))
+    local start = sub(members[1] or '', 1, -13)
+    for i = 1, #own do
+      if members[i] ~= start .. own[i] then
+        return false
+      end
+    end
+    if #members > #own and call('ZRANGEBYLEX', MEMBERS, '(' .. start .. '\255', '[' .. prefix .. '\255', 'LIMIT', '0', '1')[1] then
+      return false
+    end
+  end
+  return true
+end
+
 -- Returns a cursor for each priority that a group has: the start of its entries in MEMBERS, and the sequence of the next one, NEVER at the end.
 local function cursorsOf(group)
   local prefix, cursors = prefixOf(group), {}
@@ -248,11 +277,11 @@ local function nextBefore(cursors, k)
 end
 
 -- Puts the earlier ready messages of its group before each of these ready messages. Returns the first keys, up to the limit and within the budget.
-local function withEarlierOfGroups(ready, limit)
+local function withEarlierOfGroups(ready, messages, limit)
   local keys, isTaken, cursors = {}, {}, {}
   for i = 1, #ready do
     local k = ready[i]
-    local message = not isTaken[k] and call('ZSCORE', HELD, k) and weighed(call('HGET', BODY, k))
+    local message = not isTaken[k] and call('ZSCORE', HELD, k) and messages[i]
     local group = message and select(5, unpackStruct(MESSAGE, message))
     if group then
       cursors[group] = cursors[group] or cursorsOf(group)
@@ -273,8 +302,7 @@ local function withEarlierOfGroups(ready, limit)
 end
 
 -- Makes moves of ready messages.
-local function sendAway(keys, to)
-  local messages = readAll(BODY, keys)
+local function sendAway(keys, messages, to)
   local expiring, members, tickets, grouped, leaving = {}, {}, {}, {}, {}
   for i = 1, #keys do
     local k, message = keys[i], messages[i]
@@ -336,17 +364,20 @@ local function redrive(to, most, through, ids)
   through = through > 0 and through or sequence
   local moved, taken, some, hasMore, next = 0, 0, FIRST_MESSAGES, most > 0, 1
   while hasMore and not isSpent(taken) do
-    local before, keys = spent
+    local before, keys, messages = spent
     if #ids > 0 then
       keys, next = readyOf(ids, next, min(some, CHUNK))
     else
       local limit = min(most - moved, some, CHUNK)
       keys = readyThrough(through, limit)
       if level >= 5 and call('EXISTS', HELD) == 1 then
-        keys = withEarlierOfGroups(keys, limit)
+        messages = readAll(BODY, keys)
+        if not beginTheirGroups(keys, messages) then
+          keys, messages = withEarlierOfGroups(keys, messages, limit), nil
+        end
       end
     end
-    moved = moved + sendAway(keys, to)
+    moved = moved + sendAway(keys, messages or readAll(BODY, keys), to)
     taken = taken + #keys
     some = affordable(#keys, before)
     hasMore = #keys > 0 and moved < most

@@ -2,16 +2,22 @@ package io.sinkron.redis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.sinkron.Bytes;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.queue.QueueTables;
 import io.sinkron.queue.MessageState;
+import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
@@ -93,6 +99,49 @@ class RedisQueueProperties {
             @ForAll boolean isMostlyPlain)
             throws Exception {
         compare(parts, FeatureLevel.HIGHEST, numbers, batchSize, new RandomOperations(isMostlyPlain));
+    }
+
+    /** Long groups with all priorities and states are rare among the other operations. The level rises on the way. */
+    @Property(tries = 100, seed = "1")
+    void versionsAndRedrivesOfLongGroupsAreOrderedAsInTheReference(
+            @ForAll("numbers") List<Integer> numbers, @ForAll boolean isInParts) throws Exception {
+        RedisStores redis = isInParts ? parts : whole;
+        String queue = "groups-" + UUID.randomUUID();
+        QueueTables reference = new QueueTables();
+        long epoch = firstEpoch++;
+        List<String> receipts = List.of();
+        for (int i = 0; i < numbers.size(); i++) {
+            int level = Math.min(FeatureLevel.V5, FeatureLevel.V3 + i / 10);
+            reference.raiseLevel(level);
+            redis.queueStore().featureLevel(level);
+            CLOCK.advance(10);
+            QueueOp next = ofGroups(new SplittableRandom(numbers.get(i)), 1 + numbers.size() % 3, level, receipts);
+            List<QueueOp> operations = List.of(new QueueOp.Claim(), next, new QueueOp.Peek(MessageState.READY, 1_000));
+            if (both(redis, reference, queue, epoch, operations).get(1) instanceof QueueAnswer.Received received
+                    && !received.deliveries().isEmpty()) {
+                receipts = List.of(received.deliveries().get(0).receipt());
+            }
+        }
+    }
+
+    private static QueueOp ofGroups(SplittableRandom random, int priorities, int level, List<String> receipts) {
+        Bytes nonce = Bytes.utf8("%016x".formatted(random.nextLong()));
+        Stream<NewMessage> messages = Stream.generate(() -> new NewMessage(
+                Bytes.EMPTY,
+                Map.of(),
+                4 * random.nextInt(priorities),
+                random.nextInt(4) == 0 ? 300 : 0,
+                0,
+                Optional.empty(),
+                Optional.of("g" + random.nextInt(3))));
+        QueueOp.Enqueue.Kind kind = level < FeatureLevel.V4 ? QueueOp.Enqueue.Kind.PLAIN : QueueOp.Enqueue.Kind.LATEST;
+        return switch (random.nextInt(6)) {
+            case 0 -> new QueueOp.Enqueue(messages.limit(6).toList(), Optional.empty(), nonce);
+            case 1, 2 -> new QueueOp.Enqueue(messages.limit(1).toList(), Optional.empty(), nonce, kind);
+            case 3 -> new QueueOp.Receive(1, 200, "", nonce);
+            case 4 -> new QueueOp.Nack(receipts, 50L * random.nextInt(2), false, "", random.nextBoolean());
+            default -> new QueueOp.Redrive("other", 1 + random.nextInt(12));
+        };
     }
 
     /** Two thirds of the runs that end at a level above 3 begin at level 3, and rise on their way. */
