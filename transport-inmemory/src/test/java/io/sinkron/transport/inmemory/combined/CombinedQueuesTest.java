@@ -1,6 +1,7 @@
 package io.sinkron.transport.inmemory.combined;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Effort;
 import io.sinkron.common.FeatureLevel;
@@ -50,6 +51,14 @@ class CombinedQueuesTest {
             }
         }
         assertEquals(Set.of(), unbroken);
+    }
+
+    @Test
+    @Tag("slow")
+    void theChecksFindThatABusyKeyStarvesAtLevelFour() {
+        assertTrue(LongStream.rangeClosed(1, 40)
+                .mapToObj(seed -> CombinedRun.breaches(seed, FeatureLevel.V4, new Coverage()))
+                .anyMatch(breaches -> breaches.containsKey(Rule.BUSY_KEYS_ARE_DELIVERED)));
     }
 
     private static void assertNoBreach(LongStream seeds, Coverage coverage) {

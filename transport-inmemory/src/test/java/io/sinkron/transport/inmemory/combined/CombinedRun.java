@@ -17,9 +17,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * One seed of the property, in three phases. First senders and an operator make calls while handlers fail and postpone.
+ * One seed of the property, in four phases. First senders and an operator make calls while handlers fail and postpone.
  * Then only the throttled tenant's messages are postponed, and all others must begin. Then every handler succeeds, the
- * operator redrives the dead letters, and all queues must become empty.
+ * operator redrives the dead letters, and all queues must become empty. At last one key keeps changing behind a steady
+ * backlog, and must be delivered.
  */
 final class CombinedRun {
     /** Covers the longest delay, retry and pause of a move that a run draws or causes. */
@@ -30,6 +31,9 @@ final class CombinedRun {
 
     private static final Duration LONGEST_DRAIN = Duration.ofMinutes(5);
     private static final Duration LOOK = Duration.ofMillis(500);
+
+    /** How many messages stand before a busy key, if its queue takes so many. */
+    private static final int BACKLOG = 12;
 
     private final Shop shop;
     private final Draws draws;
@@ -58,6 +62,10 @@ final class CombinedRun {
             run.work();
             run.checkProgress();
             run.drain();
+            if (!shop.breaches.containsKey(Rule.EVERYTHING_DRAINS)) {
+                run.checkBusyKey();
+                run.drain();
+            }
             return shop.breaches;
         }
     }
@@ -74,6 +82,9 @@ final class CombinedRun {
         for (List<Runnable> calls = calls(); !calls.isEmpty(); ) {
             calls.remove(draws.below(calls.size())).run();
             shop.cluster.pass(draws.millis(0, 0, 0, 20, 20, 300));
+        }
+        if (draws.chance(0.5)) {
+            operator.redriveAndCleanUp();
         }
     }
 
@@ -95,7 +106,7 @@ final class CombinedRun {
         add(calls, draws.below(2), () -> operator.configure(draws.pick(Shop.QUEUES)));
         add(calls, draws.below(2), () -> shop.isOutage = !shop.isOutage);
         add(calls, draws.chance(0.3) ? 1 : 0, () -> operator.purge(draws.pick(Shop.QUEUES)));
-        add(calls, draws.chance(0.25) ? 1 : 0, operator::drop);
+        add(calls, draws.chance(0.25) ? 1 : 0, () -> operator.drop(draws.pick(Shop.QUEUES)));
         return calls;
     }
 
@@ -149,6 +160,36 @@ final class CombinedRun {
                 .reduce(message.priority(), Math::min);
     }
 
+    private void checkBusyKey() {
+        String queue = shop.anyWorkQueue();
+        Duration bound = SLACK.plus(Draws.SLOWEST_MESSAGE.multipliedBy(BACKLOG));
+        Duration began = shop.now();
+        List<Job> versions = new ArrayList<>();
+        shop.isSlow = true;
+        fillBacklog(queue);
+        while (versions.stream().noneMatch(job -> job.isDone) && !shop.hasPassed(began, bound)) {
+            Job version = senders.changeBusyKey(queue);
+            versions.add(version);
+            // A full queue has refused the version, so the next free room is left to the key.
+            if (!version.id.isEmpty()) {
+                fillBacklog(queue);
+            }
+            shop.cluster.pass(draws.millis(20, 50));
+        }
+        shop.isSlow = false;
+        shop.check(
+                Rule.BUSY_KEYS_ARE_DELIVERED,
+                versions.stream().anyMatch(job -> job.isDone),
+                () -> "none of " + versions.size() + " versions has been handled in " + queue + " for " + bound);
+    }
+
+    private void fillBacklog(String queue) {
+        long missing = BACKLOG - size(stats(queue));
+        while (missing > 0 && senders.isAccepted(queue)) {
+            missing--;
+        }
+    }
+
     private void drain() {
         shop.isThrottling = false;
         Duration began = shop.now();
@@ -174,7 +215,7 @@ final class CombinedRun {
         for (Job job : shop.jobs) {
             shop.check(
                     Rule.NOTHING_IS_LOST,
-                    job.isDone || job.mayBeGone || (job.mayHaveMoved && operator.mayLoseMoved),
+                    job.isDone || job.mayBeGone || operator.mayHaveDiedOrExpired(job),
                     () -> job + " was never handled");
         }
         for (String queue : Shop.WORK_QUEUES) {
@@ -205,6 +246,9 @@ final class CombinedRun {
                 .findFirst();
         hopeless.ifPresent(queue -> {
             operator.purge(queue);
+            if (operator.hasRedrivenFrom(queue) && stats(queue).leaving() > 0) {
+                operator.discardRedriven(queue);
+            }
             shop.check(
                     Rule.STUCK_MESSAGES_CAN_BE_PURGED,
                     stats(queue).leaving() == 0,

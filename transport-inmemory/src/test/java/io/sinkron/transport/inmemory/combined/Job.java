@@ -33,6 +33,15 @@ final class Job {
     /** Whether a failure or a redrive may have taken it to another queue. */
     boolean mayHaveMoved;
 
+    /**
+     * The queue to which a redrive has moved it, as its caller sees it: it counts as there while it waits for room. Empty
+     * once a handler or another redrive may have taken it further.
+     */
+    String redrivenTo = "";
+
+    /** How often a handler has begun it. */
+    int begins;
+
     /** Whether something may have removed it that is allowed to. */
     boolean mayBeGone;
 
@@ -45,7 +54,7 @@ final class Job {
     }
 
     boolean mayBeIn(String name) {
-        return queue.equals(name) || mayHaveMoved;
+        return redrivenTo.isEmpty() ? queue.equals(name) || mayHaveMoved : redrivenTo.equals(name);
     }
 
     /** Whether a message of this queue and id is the one that was sent, and no moved copy. */

@@ -1,14 +1,24 @@
 package io.sinkron.transport.inmemory.combined;
 
+import io.sinkron.BadRequestException;
 import io.sinkron.CallOptions;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.MessageState;
 import io.sinkron.queue.NoSuchQueueException;
+import io.sinkron.queue.PurgeOptions;
 import io.sinkron.queue.QueueService;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.queue.QueuedMessage;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** The administrative calls of a run. */
 final class Operator {
@@ -18,7 +28,13 @@ final class Operator {
     private final Workers workers;
 
     /** Whether a queue has had settings under which a moved or a dead message may be removed. */
-    boolean mayLoseMoved;
+    private boolean mayLoseMoved;
+
+    /** The queues that have had a retention. */
+    private final Set<String> expiring = new HashSet<>();
+
+    /** The targets of the redrives out of each queue. */
+    private final Map<String, Set<String>> targets = new HashMap<>();
 
     Operator(Shop shop, Senders senders, Workers workers) {
         this.shop = shop;
@@ -62,6 +78,9 @@ final class Operator {
 
     private void configured(String name, QueueSettings settings) {
         shop.settings.put(name, settings);
+        if (settings.retentionMillis() > 0) {
+            expiring.add(name);
+        }
         senders.forgetIds(name);
         settings.deadLetter().ifPresent(other -> {
             try {
@@ -136,14 +155,39 @@ final class Operator {
         emptied(name);
     }
 
-    void drop() {
-        String name = draws.pick(Shop.QUEUES);
+    /** Frees a queue of its redriven messages. Below feature level 5 only room in their targets can do that. */
+    void discardRedriven(String name) {
+        if (shop.cluster.node(0).cluster().status().level() < FeatureLevel.V5) {
+            for (String to : Shop.QUEUES) {
+                configured(to, shop.ask(to, queue -> queue.reconfigure(old -> old.maxBytes(0))));
+            }
+            return;
+        }
+        shop.peek(name, MessageState.DELAYED).forEach(waiting -> shop.jobOf(waiting).mayBeGone = true);
         shop.excuse(name);
-        shop.pausedSince.remove(name);
-        shop.administer(queues -> {
-            queues.drop(name);
-            return name;
-        });
+        workers.emptied(name);
+        shop.administer(queues -> queues.purge(name, PurgeOptions.defaults().discardRedriven(true)));
+        emptied(name);
+    }
+
+    void drop(String name) {
+        List<Job> expected = shop.jobs.stream().filter(job -> !job.mayBeGone).toList();
+        long leaving = shop.ask(name, MessageQueue::stats).leaving();
+        shop.excuse(name);
+        Duration paused = shop.pausedSince.remove(name);
+        try {
+            shop.administer(queues -> {
+                queues.drop(name);
+                return name;
+            });
+        } catch (BadRequestException refused) {
+            expected.forEach(job -> job.mayBeGone = false);
+            shop.pausedSince.compute(name, (queue, none) -> paused);
+            boolean namesTarget = targets.getOrDefault(name, Set.of()).stream()
+                    .anyMatch(to -> refused.getMessage().contains("'" + to + "'"));
+            shop.check(Rule.DROPS_ARE_REFUSED_WITH_REASON, leaving > 0 && namesTarget, refused::getMessage);
+            return;
+        }
         emptied(name);
         // A move may create the queue again, with the default settings.
         mayLoseMoved = true;
@@ -161,8 +205,7 @@ final class Operator {
     /** Redrives some messages between any two queues. Mostly they are dead letters. */
     void redriveSome() {
         String from = draws.chance(0.7) ? Shop.FAILED : shop.anyWorkQueue();
-        String to = draws.pick(
-                Shop.QUEUES.stream().filter(name -> !name.equals(from)).toList());
+        String to = otherThan(from);
         List<String> ids = shop.peek(from, MessageState.READY).stream()
                 .filter(message -> draws.chance(0.5))
                 .map(QueuedMessage::id)
@@ -170,19 +213,65 @@ final class Operator {
         if (ids.isEmpty() || draws.chance(0.5)) {
             redrive(from, to, draws.below(3));
         } else {
-            moving(from);
-            shop.administer(queues ->
+            redrive(from, to, queues ->
                     queues.redriveAsync(from, to, ids, CallOptions.DEFAULT).join());
         }
     }
 
     void redrive(String from, String to, int max) {
-        moving(from);
-        shop.administer(queues -> queues.redrive(from, to, max));
+        redrive(from, to, queues -> queues.redrive(from, to, max));
     }
 
-    private void moving(String from) {
+    /** Sends messages on, and removes the rest at once, while their target may have no room for them. */
+    void redriveAndCleanUp() {
+        String from = jobsIn(Shop.FAILED, MessageState.READY).isEmpty() ? shop.anyWorkQueue() : Shop.FAILED;
+        String to = otherThan(from);
+        if (draws.chance(0.6)) {
+            configured(to, shop.ask(to, queue -> queue.reconfigure(old -> old.maxLength(2))));
+        }
+        redrive(from, to, draws.pick(List.of(0, 0, 3)));
+        switch (draws.below(5)) {
+            case 0 -> discardRedriven(from);
+            case 1, 2 -> drop(from);
+            default -> purge(from);
+        }
+    }
+
+    private String otherThan(String queue) {
+        return draws.pick(
+                Shop.QUEUES.stream().filter(name -> !name.equals(queue)).toList());
+    }
+
+    /** Makes a redrive, and notes the messages that have left their queue without a handler. */
+    private void redrive(String from, String to, Function<QueueService, Long> call) {
         senders.hasRedriven = true;
-        shop.jobs.stream().filter(job -> job.queue.equals(from)).forEach(job -> job.mayHaveMoved = true);
+        targets.computeIfAbsent(from, first -> new HashSet<>()).add(to);
+        shop.jobs.stream().filter(job -> job.mayBeIn(from)).forEach(job -> {
+            job.mayHaveMoved = true;
+            job.redrivenTo = "";
+        });
+        List<Integer> begins = shop.jobs.stream().map(job -> job.begins).toList();
+        List<Job> left = new ArrayList<>(jobsIn(from, MessageState.READY));
+        long count = shop.administer(call);
+        // A consumer may reserve a message or give it back between two looks.
+        Stream.of(MessageState.READY, MessageState.IN_FLIGHT, MessageState.READY)
+                .forEach(state -> left.removeAll(jobsIn(from, state)));
+        left.removeIf(job -> job.begins != begins.get(job.number));
+        if (count > 0 && !expiring.contains(from)) {
+            left.forEach(job -> job.redrivenTo = to);
+        }
+    }
+
+    private List<Job> jobsIn(String name, MessageState state) {
+        return shop.peek(name, state).stream().map(shop::jobOf).toList();
+    }
+
+    boolean hasRedrivenFrom(String name) {
+        return targets.containsKey(name);
+    }
+
+    /** Whether the settings of a queue may have ended a message that has failed or moved. */
+    boolean mayHaveDiedOrExpired(Job job) {
+        return job.redrivenTo.isEmpty() ? job.mayHaveMoved && mayLoseMoved : expiring.contains(job.redrivenTo);
     }
 }

@@ -65,7 +65,18 @@ final class Senders {
 
     void sendLatest() {
         Message<String> version = Message.of(nextValue()).group(draws.key()).delay(draws.millis(0, 0, 300));
-        Job job = add(shop.anyWorkQueue(), version, true, draws.chance(0.4));
+        sendLatest(add(shop.anyWorkQueue(), version, true, draws.chance(0.4)));
+    }
+
+    /** Sends the next version of a key that no other send uses, without a quiet time. */
+    Job changeBusyKey(String name) {
+        Job job = add(name, Message.of("%05d".formatted(shop.jobs.size())).group("busy"), true, false);
+        sendLatest(job);
+        return job;
+    }
+
+    private void sendLatest(Job job) {
+        Message<String> version = job.message;
         List<Job> earlier = shop.jobs.stream()
                 .filter(other -> other != job && other.isVersion && other.queue.equals(job.queue))
                 .filter(other -> other.message.group().equals(version.group()))

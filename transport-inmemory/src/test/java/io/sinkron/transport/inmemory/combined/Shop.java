@@ -47,6 +47,9 @@ final class Shop {
     /** Whether handlers postpone the messages of the throttled tenant. */
     boolean isThrottling;
 
+    /** Whether handlers take long enough for a backlog to stay. */
+    boolean isSlow;
+
     private final Coverage coverage;
     private final int client;
     private final boolean isExternal;

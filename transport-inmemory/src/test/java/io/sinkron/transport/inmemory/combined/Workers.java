@@ -93,7 +93,8 @@ final class Workers {
             boolean hangs = isLimited && shop.isFlaky && draws.chance(0.05);
             job.mayHaveMoved |= hangs;
             // A postponement without a delay would otherwise repeat without any time passing.
-            Duration work = job.isThrottled && shop.isThrottling ? draws.millis(50, 100) : draws.millis(0, 0, 20);
+            boolean isSlow = shop.isSlow || (job.isThrottled && shop.isThrottling);
+            Duration work = isSlow ? draws.millis(50, 100) : draws.millis(0, 0, 20);
             shop.cluster.sleep(node, hangs ? Draws.HANDLER_TIMEOUT.multipliedBy(2) : work);
         } finally {
             busyGroups.remove(group);
@@ -132,6 +133,8 @@ final class Workers {
     /** Checks a delivery that begins, and returns its job. */
     private Job check(String queue, Delivery<String> delivery) {
         Job job = shop.jobOf(delivery);
+        job.begins++;
+        job.redrivenTo = "";
         begun.add(queue + "/" + delivery.id());
         shop.check(
                 Rule.MESSAGES_ARRIVE_WHOLE,
