@@ -16,6 +16,7 @@ import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.MembershipChange;
+import io.sinkron.common.ClientVersion;
 import io.sinkron.lock.DeadlockPolicy;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockOwner;
@@ -164,6 +165,16 @@ class ClientRequestsTest {
         assertEquals(
                 mayHaveEffect ? Refusal.OutcomeUnknown.class : Refusal.Unavailable.class,
                 member.answer(call).getClass());
+    }
+
+    @Test
+    void aPurgeOfRedrivenMessagesNeedsANewMemberAndIsNeverRepeated() {
+        Request purge = (id, deadline) -> new Call.Queue(id, deadline, "q", new QueueRequest.PurgeWithRedriven());
+        assertInstanceOf(Refusal.BadRequest.class, member.answer(member.call(9_000, purge)));
+        ScriptedMember present = new ScriptedMember().welcome(ALONE, ClientVersion.V4);
+        long call = present.call(9_000, purge);
+        present.reset();
+        assertInstanceOf(Refusal.OutcomeUnknown.class, present.answer(call));
     }
 
     @Test

@@ -97,13 +97,23 @@ final class ScriptedMember {
 
     /** Opens the client's last attempt to connect. */
     void open() {
+        open(ClientVersion.V1);
+    }
+
+    /** As {@link #open()}, with a version of the messages. */
+    void open(int version) {
         connection = lastConnection;
-        step(new Input.Connected(connection, "server", ClientVersion.V1));
+        step(new Input.Connected(connection, "server", version));
     }
 
     /** Opens and welcomes the client's last attempt, and forgets the effects before that. */
     ScriptedMember welcome(Status status) {
-        open();
+        return welcome(status, ClientVersion.V1);
+    }
+
+    /** As {@link #welcome(Status)}, with a version of the messages. */
+    ScriptedMember welcome(Status status, int version) {
+        open(version);
         forget();
         welcomedNanos = now;
         send(new Welcome(7, CLUSTER_MILLIS, status));

@@ -204,6 +204,21 @@ class DeadLettersTest extends BrokerScenario {
     }
 
     @Test
+    void aRedriveOutOfAQueueWithABoundOfBytesCanTakeItsTargetBeyondItsBound() {
+        configure("dlq", 0, null, 1);
+        configure("jobs", 1, "dlq", 5);
+        enqueue("dlq", 1);
+        enqueue("jobs", 5);
+        failAll("jobs");
+        QueueSettings roomy = QueueSettings.defaults().maxBytes(1_000_000);
+        cluster.await(other, "archive", operate(new QueueOp.Configure(roomy)));
+        enqueue("archive", 50);
+        redrive("archive", "jobs");
+        cluster.runFor(LONG);
+        assertEquals(List.of(5L, 5L, 5L), counts("jobs"));
+    }
+
+    @Test
     void aPurgeDiscardsTheMessagesThatCannotMoveAndEndsTheirReport() {
         configure("dlq", 0, null, 10);
         configure("jobs", 1, "dlq", 0);

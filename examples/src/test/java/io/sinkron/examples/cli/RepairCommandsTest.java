@@ -168,6 +168,19 @@ class RepairCommandsTest {
     }
 
     @Test
+    void onlyTheOptionOfAPurgeDiscardsAMistakenRedrive() {
+        node.queue("narrow", Codec.utf8()).configure(QueueSettings.defaults().maxBytes(1_000));
+        node.queue("wide", Codec.utf8()).sendAll(Collections.nCopies(3, Message.of("x".repeat(2_000))));
+        run(0, "queue redrive wide --to narrow");
+        assertPrints("queue purge wide", "Removed 0 messages from 'wide'.");
+        String refusal = run(1, "queue drop wide");
+        assertTrue(refusal.contains("redriven messages wait there for 'narrow'"), refusal);
+        assertPrints("queue purge wide --discard-redriven", "Removed 3 messages from 'wide'.");
+        run(0, "queue drop wide");
+        run(0, "queue drop narrow");
+    }
+
+    @Test
     void dropRemovesAQueueAndItsSettings() throws Exception {
         MessageQueue<String> queue = node.queue("old/exports", Codec.utf8());
         queue.configure(QueueSettings.defaults().maxLength(5));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.sinkron.BadRequestException;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.cache.CacheEvent;
@@ -12,6 +13,8 @@ import io.sinkron.cache.CoherentCache;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockTimeoutException;
+import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.QueueSettings;
 import io.sinkron.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.time.Duration;
@@ -37,6 +40,9 @@ final class ClientTour {
             waitForALock(first, second);
             consume(first, second);
             shareAKey(first, second);
+            if (first.cluster().status().level() >= 5) {
+                meetTheQueueRulesOfLevelFive(first);
+            }
             System.out.println("level " + first.cluster().status().level() + " by "
                     + Sinkron.class
                             .getProtectionDomain()
@@ -46,7 +52,7 @@ final class ClientTour {
         }
     }
 
-    private static Sinkron connect(String member) throws IOException {
+    static Sinkron connect(String member) throws IOException {
         Sinkron client = Sinkron.client()
                 .servers(member)
                 .transport(NettyTransport.create())
@@ -76,6 +82,18 @@ final class ClientTour {
         second.queue("large", Codec.utf8()).send(large);
         assertEquals(large, handled.get(PATIENCE.toSeconds(), SECONDS));
         Contents.await(() -> second.queues().status("large").stats().acked() == 1);
+    }
+
+    private static void meetTheQueueRulesOfLevelFive(Sinkron client) {
+        MessageQueue<String> source = client.queue("source", Codec.utf8());
+        source.sendLatest("key", "old", Duration.ZERO);
+        source.send("other");
+        source.sendLatest("key", "new", Duration.ZERO);
+        assertEquals("new", source.receive(1, PATIENCE).get(0).value());
+        client.queue("narrow", Codec.utf8()).configure(QueueSettings.defaults().maxBytes(1));
+        assertEquals(1, client.queues().redrive("source", "narrow", 0));
+        assertEquals(1, client.queues().purge("source"));
+        assertThrows(BadRequestException.class, () -> client.queues().drop("source"));
     }
 
     private static void shareAKey(Sinkron first, Sinkron second) throws Exception {

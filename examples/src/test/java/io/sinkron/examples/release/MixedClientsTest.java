@@ -1,12 +1,16 @@
 package io.sinkron.examples.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.BadRequestException;
+import io.sinkron.Sinkron;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Program;
 import io.sinkron.examples.testkit.Release;
+import io.sinkron.queue.PurgeOptions;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,10 +63,25 @@ class MixedClientsTest {
             server.awaitLine(line -> line.startsWith("ready "), PATIENCE);
             try (Program tour = Program.start(List.of(), client, Map.of(), address)) {
                 assertEquals(0, tour.await(PATIENCE), () -> String.join("\n", tour.err()) + server.out());
+                discardRedriven(address);
                 return tour.out().stream()
                         .filter(line -> line.startsWith("level "))
                         .findFirst()
                         .orElseThrow();
+            }
+        }
+    }
+
+    /** A member that can't read the request would close the connection, so the client must refuse it by itself. */
+    private static void discardRedriven(String address) throws Exception {
+        PurgeOptions discard = PurgeOptions.defaults().discardRedriven(true);
+        try (Sinkron client = ClientTour.connect(address)) {
+            if (client.cluster().status().level() >= FeatureLevel.V5) {
+                assertEquals(1, client.queues().purge("source", discard));
+            } else {
+                Exception refused = assertThrows(
+                        BadRequestException.class, () -> client.queues().purge("large", discard));
+                assertTrue(refused.getMessage().contains("discardRedriven needs version 4"), refused.getMessage());
             }
         }
     }

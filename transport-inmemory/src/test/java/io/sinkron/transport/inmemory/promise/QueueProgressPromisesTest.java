@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.BadRequestException;
 import io.sinkron.Codec;
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
@@ -14,6 +15,7 @@ import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.NoSuchQueueException;
+import io.sinkron.queue.PurgeOptions;
 import io.sinkron.queue.QueueFullException;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.queue.QueueStats;
@@ -42,6 +44,7 @@ class QueueProgressPromisesTest {
     private final List<String> handled = new ArrayList<>();
     private SimulatedNodes cluster;
     private int client;
+    private int levelBefore;
 
     @AfterEach
     void stop() {
@@ -54,9 +57,14 @@ class QueueProgressPromisesTest {
         client = cluster.addClient();
     }
 
-    /** Starts a member of this release in a cluster that stays at level 3 until {@link #rise}. */
     private void startBeforeTheRise(boolean isExternal) {
-        start(isExternal, FeatureLevel.V3);
+        startBeforeTheRise(isExternal, FeatureLevel.V3);
+    }
+
+    /** Starts a member of this release in a cluster that stays at an earlier level until {@link #rise}. */
+    private void startBeforeTheRise(boolean isExternal, int level) {
+        levelBefore = level;
+        start(isExternal, level);
         SimulatedNode member = cluster.machine(0);
         member.crash(false);
         member.start(member.options().withLevel(FeatureLevel.HIGHEST));
@@ -65,7 +73,7 @@ class QueueProgressPromisesTest {
     }
 
     private void rise() {
-        assertEquals(FeatureLevel.V3, cluster.node(0).cluster().status().level());
+        assertEquals(levelBefore, cluster.node(0).cluster().status().level());
         cluster.run(0, () -> cluster.node(0).cluster().upgrade());
         cluster.pass(SECOND);
     }
@@ -275,5 +283,94 @@ class QueueProgressPromisesTest {
 
     private QueueFullException refusalOf(Consumer<MessageQueue<String>> send) {
         return assertThrows(QueueFullException.class, () -> tell("jobs", send));
+    }
+
+    private long purge(PurgeOptions options) {
+        return cluster.call(client, () -> cluster.node(client).queues().purge("failed", options));
+    }
+
+    private void drop() {
+        cluster.run(client, () -> cluster.node(client).queues().drop("failed"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 4", "false, 5", "true, 4", "true, 5"})
+    void redrivenMessagesOutlastAPurgeAndADropOfTheirSource(boolean isExternal, int level) {
+        start(isExternal, level);
+        tell("jobs", jobs -> jobs.configure(WITH_DEAD_LETTERS.maxLength(5)));
+        tell("failed", failed -> failed.sendAll(Collections.nCopies(20, Message.of("job"))));
+        assertEquals(20, redrive());
+        tell("failed", failed -> failed.send("hopeless"));
+        String refusal = assertThrows(BadRequestException.class, this::drop).getMessage();
+        assertTrue(refusal.contains("wait there for 'jobs'"), refusal);
+        assertEquals(1, purge(PurgeOptions.defaults()));
+        tell("jobs", jobs -> jobs.subscribe(job -> handled.add(job.value())));
+        cluster.pass(SECOND.multipliedBy(10));
+        assertEquals(Collections.nCopies(20, "job"), handled);
+        drop();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 1, 0", "false, 0, 2000", "true, 1, 0", "true, 0, 2000"})
+    void aMistakenRedriveCanBeDiscardedFromTheRiseOn(boolean isExternal, long maxLength, long maxBytes) {
+        startBeforeTheRise(isExternal, FeatureLevel.V4);
+        tell("jobs", jobs -> jobs.configure(WITH_DEAD_LETTERS.maxLength(maxLength).maxBytes(maxBytes)));
+        tell("jobs", jobs -> jobs.send("first"));
+        tell("failed", failed -> failed.sendAll(Collections.nCopies(5, Message.of("x".repeat(5_000)))));
+        redrive();
+        PurgeOptions discard = PurgeOptions.defaults().discardRedriven(true);
+        String refusal =
+                assertThrows(BadRequestException.class, () -> purge(discard)).getMessage();
+        assertTrue(refusal.contains("discardRedriven needs the feature level 5"), refusal);
+        rise();
+        assertEquals(5, purge(discard));
+        assertEquals(1, stats("jobs").ready());
+        drop();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBusyKeyIsDeliveredOnceInEachPassThroughABacklogFromTheRiseOn(boolean isExternal) {
+        startBeforeTheRise(isExternal, FeatureLevel.V4);
+        tell("jobs", jobs -> jobs.sendAll(Collections.nCopies(4, Message.of("other"))));
+        assertEquals(0, ask("jobs", QueueProgressPromisesTest::busyAmongTwenty).intValue());
+        rise();
+        assertEquals(4, ask("jobs", QueueProgressPromisesTest::busyAmongTwenty).intValue());
+    }
+
+    /** Changes a key before each of twenty deliveries. Its versions fail, and the backlog stays as long as it is. */
+    private static int busyAmongTwenty(MessageQueue<String> jobs) {
+        int busy = 0;
+        for (int i = 0; i < 20; i++) {
+            jobs.sendLatest("key", "busy", Duration.ZERO);
+            Delivery<String> next = jobs.receive(1, SECOND).get(0);
+            if (next.value().equals("busy")) {
+                busy++;
+                next.retry(Duration.ZERO);
+            } else {
+                next.ack();
+                jobs.send("other");
+            }
+        }
+        return busy;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aGroupFromBeforeTheRiseKeepsItsOrderThroughRedrivesInPortions(boolean isExternal) {
+        startBeforeTheRise(isExternal, FeatureLevel.V4);
+        tell("failed", failed -> {
+            failed.send("newsletter");
+            failed.send(Message.of("opened").group("account").priority(0));
+            failed.send(Message.of("closed").group("account").priority(8));
+            failed.send(Message.of("reset").priority(9));
+        });
+        rise();
+        for (String expected : List.of("reset", "opened", "closed", "newsletter")) {
+            cluster.run(client, () -> assertEquals(1, cluster.node(client).queues().redrive("failed", "jobs", 1)));
+            Delivery<String> next = ask("jobs", jobs -> jobs.receive(1, SECOND).get(0));
+            assertEquals(expected, next.value());
+            cluster.run(client, next::ack);
+        }
     }
 }
