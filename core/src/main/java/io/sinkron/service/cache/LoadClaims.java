@@ -74,6 +74,7 @@ final class LoadClaims {
         return !isClosed && open.add(claim);
     }
 
+    @SuppressWarnings("CollectionUndefinedEquality") // a CompletableFuture equals only itself
     private synchronized void remove(CompletableFuture<Answer> claim) {
         open.remove(claim);
     }

@@ -210,7 +210,7 @@ final class TickAttempts {
                 ask(() -> isUntilDone
                                 ? locks.runUntilDone(request, tick.toEpochMilli(), work)
                                 : locks.runOnce(request, tick.toEpochMilli(), work))
-                        // A schedule without a following tick may have failed, which this run doesn't mend.
+                        // Keep the finding if there is no next tick: it may be about the schedule, not this run.
                         .filter(hasRun -> hasRun && following.isPresent())
                         .ifPresent(hasRun -> calls.port().resolved(FindingCode.JOB_FAILED, name));
                 return;

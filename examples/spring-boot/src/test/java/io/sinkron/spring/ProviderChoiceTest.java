@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.FreePorts;
 import io.sinkron.Sinkron;
 import io.sinkron.spring.AddedStarterTest.Prices;
-import io.sinkron.spring.AddedStarterTest.Provider;
 import io.sinkron.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.io.Serializable;
@@ -147,7 +146,7 @@ class ProviderChoiceTest {
             CAFFEINE     | off                            | Caffeine | Caffeine
             SIMPLE       | off own =sinkron               | Own      | Own
             """)
-    void theChoiceIsFrozen(Provider provider, String has, String alone, String asClient) {
+    void theChoiceIsFrozen(AddedStarterTest.Provider provider, String has, String alone, String asClient) {
         assertEquals(alone, manager(provider, has + " caching"));
         assertEquals(asClient, manager(provider, has + " caching cluster"));
         String withoutCaching = alone.startsWith("Own") || has.contains("qualified") ? "Own" : "none";
@@ -155,7 +154,7 @@ class ProviderChoiceTest {
         assertEquals(withoutCaching, manager(provider, has + " cluster"));
     }
 
-    private static String manager(Provider provider, String has) {
+    private static String manager(AddedStarterTest.Provider provider, String has) {
         Object[] parts = Stream.of(has.split(" ", -1))
                 .filter(word -> !word.isEmpty())
                 .map(ProviderChoiceTest::part)
@@ -204,7 +203,7 @@ class ProviderChoiceTest {
                 Object[] parts = {NeedsRedis.class, Prices.class, part("address"), wish};
                 assertThrows(
                         UnsatisfiedDependencyException.class,
-                        () -> AddedStarterTest.startWithOnly(Provider.REDIS, parts));
+                        () -> AddedStarterTest.startWithOnly(AddedStarterTest.Provider.REDIS, parts));
                 assertEquals(1, logs.with("spring.cache.type=redis").size(), logs::toString);
             }
         }
@@ -212,14 +211,14 @@ class ProviderChoiceTest {
 
     @Test
     void switchedOffWithItsTypeTheStarterLeavesCachesInMemory() {
-        for (Provider provider : Provider.values()) {
+        for (AddedStarterTest.Provider provider : AddedStarterTest.Provider.values()) {
             try (var app = AddedStarterTest.startWithOnly(provider, Prices.class, TYPE, part("off"), part("address"))) {
                 assertInstanceOf(ConcurrentMapCacheManager.class, app.getBean(CacheManager.class));
                 assertEquals(1, app.getBean(Prices.class).price("tea", new AtomicInteger(1)));
                 assertEquals(1, app.getBean(Prices.class).price("tea", new AtomicInteger(2)));
                 assertEquals(Map.of(), app.getBeansOfType(Sinkron.class));
                 assertEquals(
-                        provider == Provider.JCACHE ? 1 : 0,
+                        provider == AddedStarterTest.Provider.JCACHE ? 1 : 0,
                         app.getBeansOfType(javax.cache.CacheManager.class).size());
             }
         }

@@ -244,7 +244,8 @@ final class QueueAdminCommands {
         @Override
         JsonNode ask(ApiClient api) {
             api.call("GET", path(""), null);
-            return api.callOnce("DELETE", path(discardRedriven ? "/messages?discard_redriven=true" : "/messages"), null);
+            return api.callOnce(
+                    "DELETE", path(discardRedriven ? "/messages?discard_redriven=true" : "/messages"), null);
         }
 
         @Override

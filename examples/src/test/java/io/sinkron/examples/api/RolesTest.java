@@ -19,6 +19,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.lang.reflect.Proxy;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -219,7 +220,10 @@ class RolesTest {
         Router.Builder routes = Router.builder().guard(Tokens.read(directory.resolve("tokens")));
         new EventRoutes(cluster, PeerAccess.PLAIN).addTo(routes);
         try (HttpServer server = HttpServer.start(
-                        new InetSocketAddress("127.0.0.1", 0), HttpLimits.DEFAULT, routes.build(), Map::of);
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        HttpLimits.DEFAULT,
+                        routes.build(),
+                        Map::of);
                 Stream<String> lines = events("http://127.0.0.1:" + server.port(), "node", role)
                         .body()) {
             assertEquals(

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -89,7 +90,7 @@ class NginxTest {
         broken.close();
         InputStream cut = new SequenceInputStream(new ByteArrayInputStream(new byte[1 << 20]), broken);
         try (HttpServer server = HttpServer.start(
-                new InetSocketAddress("127.0.0.1", 0),
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 HttpLimits.DEFAULT,
                 request -> Pending.of(Download.of(cut)),
                 Map::of)) {

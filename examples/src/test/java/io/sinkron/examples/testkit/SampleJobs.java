@@ -9,6 +9,7 @@ import io.sinkron.lock.LockService;
 import io.sinkron.lock.NotHolderException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /** One job in each state that an operator can meet. Their names begin with {@code shop/}. */
 public final class SampleJobs implements AutoCloseable {
@@ -32,7 +33,7 @@ public final class SampleJobs implements AutoCloseable {
                     while (node.cluster().findings().stream()
                             .noneMatch(finding -> finding.subject().equals("shop/reminders"))) {
                         assertTrue(System.nanoTime() - end < 0, "no finding about the lost lock");
-                        Thread.yield();
+                        LockSupport.parkNanos(1_000_000);
                     }
                 }));
         CompletableFuture<Void> begun = new CompletableFuture<>();

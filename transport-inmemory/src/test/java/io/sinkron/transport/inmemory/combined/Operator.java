@@ -213,8 +213,11 @@ final class Operator {
         if (ids.isEmpty() || draws.chance(0.5)) {
             redrive(from, to, draws.below(3));
         } else {
-            redrive(from, to, queues ->
-                    queues.redriveAsync(from, to, ids, CallOptions.DEFAULT).join());
+            redrive(
+                    from,
+                    to,
+                    queues -> queues.redriveAsync(from, to, ids, CallOptions.DEFAULT)
+                            .join());
         }
     }
 

@@ -314,7 +314,9 @@ class QueueProgressPromisesTest {
     @CsvSource({"false, 1, 0", "false, 0, 2000", "true, 1, 0", "true, 0, 2000"})
     void aMistakenRedriveCanBeDiscardedFromTheRiseOn(boolean isExternal, long maxLength, long maxBytes) {
         startBeforeTheRise(isExternal, FeatureLevel.V4);
-        tell("jobs", jobs -> jobs.configure(WITH_DEAD_LETTERS.maxLength(maxLength).maxBytes(maxBytes)));
+        tell(
+                "jobs",
+                jobs -> jobs.configure(WITH_DEAD_LETTERS.maxLength(maxLength).maxBytes(maxBytes)));
         tell("jobs", jobs -> jobs.send("first"));
         tell("failed", failed -> failed.sendAll(Collections.nCopies(5, Message.of("x".repeat(5_000)))));
         redrive();
@@ -367,7 +369,8 @@ class QueueProgressPromisesTest {
         });
         rise();
         for (String expected : List.of("reset", "opened", "closed", "newsletter")) {
-            cluster.run(client, () -> assertEquals(1, cluster.node(client).queues().redrive("failed", "jobs", 1)));
+            cluster.run(
+                    client, () -> assertEquals(1, cluster.node(client).queues().redrive("failed", "jobs", 1)));
             Delivery<String> next = ask("jobs", jobs -> jobs.receive(1, SECOND).get(0));
             assertEquals(expected, next.value());
             cluster.run(client, next::ack);
