@@ -286,7 +286,7 @@ public interface LockOperations {
      * @return true if this call has finished the job; false if this tick or a later one counts already
      * @throws LockTimeoutException if others held the lock for all of the wait
      * @throws NotHolderException if the lock was lost before the job returned; the tick doesn't count
-     * @throws io.sinkron.CancelledException if a timer's job makes this call, and a close has interrupted that job; the
+     * @throws io.sinkron.CancelledException if a job of {@code scheduleUntilDone} makes this call, and a close interrupts it meanwhile; the
      *     tick doesn't count
      * @throws io.sinkron.IndeterminateException if the cluster doesn't answer. If the job has returned, this node keeps
      *     reporting that until it loses the lock

@@ -44,7 +44,7 @@ public final class RunningJobs {
      * A job on its thread, or a timer's thread with all jobs that it begins.
      *
      * @param timer empty for a job. A close interrupts the threads of timers, and never one of the application
-     * @param wasInterrupted whether a close has interrupted the job of a timer, within which this one runs
+     * @param wasInterrupted whether a close has interrupted this job, within that of a timer which repeats it
      * @param returned done when the application's code has returned
      * @param ended done when its tick is counted and its lock released, too
      */
@@ -76,7 +76,7 @@ public final class RunningJobs {
         }
         TickAttempts timer = timers.get(thread);
         lock.stopWhen(() -> timer == null ? areTimersStopped : timer.jobAsksForStop());
-        return Optional.of(add(lock.name(), thread, Optional.empty(), () -> timer != null && timer.wasInterrupted()));
+        return Optional.of(add(lock.name(), thread, Optional.empty(), timer == null ? () -> false : timer.interruptFromNowOn()));
     }
 
     /** It is logged apart from the finding, because a node that stops lists no findings. */
@@ -95,7 +95,7 @@ public final class RunningJobs {
             return Optional.empty();
         }
         timers.put(thread, timer);
-        return Optional.of(add(job, thread, Optional.of(timer), timer::wasInterrupted));
+        return Optional.of(add(job, thread, Optional.of(timer), () -> false));
     }
 
     private Run add(String job, Thread thread, Optional<TickAttempts> timer, BooleanSupplier wasInterrupted) {

@@ -27,6 +27,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -73,6 +74,8 @@ final class TickAttempts {
 
     /** Watches the job that is running; null between two runs. */
     private @Nullable OverdueTicks running;
+
+    private @Nullable OverdueTicks lastWatch;
 
     /** Whether a close has interrupted the job before it returned. */
     private volatile boolean wasInterrupted;
@@ -139,8 +142,9 @@ final class TickAttempts {
         thread.interrupt();
     }
 
-    boolean wasInterrupted() {
-        return wasInterrupted;
+    /** Returns whether a close has interrupted the job after this call, and its tick is repeated for that. */
+    BooleanSupplier interruptFromNowOn() {
+        return isUntilDone && !wasInterrupted ? () -> wasInterrupted : () -> false;
     }
 
     private synchronized void endWait() {
@@ -201,10 +205,26 @@ final class TickAttempts {
 
     /** Returns when the tick has run here or elsewhere, or is given up. */
     void run(Instant tick, Optional<Instant> following, Schedule schedule) {
-        Consumer<LockHandle> work = lock -> work(tick, following, schedule, (Grant) lock);
+        try {
+            attempt(tick, following, lock -> work(tick, following, schedule, (Grant) lock));
+        } finally {
+            awaitSchedule();
+        }
+    }
+
+    /** Waits until the last run's watch has left the schedule. The lock is free by then, in case the rule is slow. */
+    private void awaitSchedule() {
+        if (lastWatch != null) {
+            lastWatch.close();
+            lastWatch = null;
+        }
+    }
+
+    private void attempt(Instant tick, Optional<Instant> following, Consumer<LockHandle> work) {
         Duration retryPause = FIRST_RETRY_PAUSE;
         while (!isAhead(tick)) {
             hasBegun = false;
+            awaitSchedule();
             try {
                 LockRequest request = LockRequest.exclusive(name).maxWait(until(following, LockRequest.MAX_WAIT));
                 ask(() -> isUntilDone
@@ -270,7 +290,8 @@ final class TickAttempts {
             synchronized (this) {
                 running = null;
             }
-            overdue.close();
+            overdue.end();
+            lastWatch = overdue;
         }
         if (wasInterrupted) {
             throw new JobStopped("a close has interrupted it");

@@ -51,8 +51,8 @@ public @interface RunOnce {
      * <p>A long job asks {@code CurrentLock.get().isStopRequested()} between its steps, which is true as soon as the
      * application begins to shut down. It then hands over by throwing: the call returns, no attempt is used, and a
      * waiting instance goes on at once. Exclude that exception from {@code @Retryable} and its recovery. A job that the
-     * shutdown interrupts hands over too, unless it clears the interrupt and returns. An instance that has started after
-     * the tick of a {@code cron} takes over only if the application calls the method.
+     * shutdown interrupts has used an attempt and is not done, unless it clears the interrupt and returns. An instance
+     * that has started after the tick of a {@code cron} takes over only if the application calls the method.
      *
      * @return whether a tick counts only when its job has returned, or has had all its attempts
      * @see LockOperations#runUntilDone

@@ -215,9 +215,10 @@ final class RunOnceInterceptor implements MethodInterceptor {
                 return;
             }
             boolean isLast = attempt.getAsInt() == attempts.most();
-            proceed(lock, "in attempt " + attempt.getAsInt() + " of " + attempts.most() + " for its tick " + tick);
-            if (outcome == Outcome.STOPPED) {
-                handOver(locks, lock, attempts, attempt.getAsInt());
+            boolean hasHandedOver = proceed(lock, isLast, "in attempt " + attempt.getAsInt() + " of " + attempts.most() + " for its tick " + tick);
+            // An interrupted job may have finished, so its attempt counts.
+            if (hasHandedOver || (outcome == Outcome.STOPPED && !isLast)) {
+                handOver(locks, lock, attempts, hasHandedOver ? attempt : OptionalInt.empty());
                 throw new Unfinished();
             }
             renewPatience();
@@ -228,11 +229,11 @@ final class RunOnceInterceptor implements MethodInterceptor {
             }
         }
 
-        private void handOver(LockService locks, LockHandle lock, JobAttempts attempts, int attempt) {
+        private void handOver(LockService locks, LockHandle lock, JobAttempts attempts, OptionalInt givenBack) {
             boolean wasInterrupted = Thread.interrupted() || thrown instanceof InterruptedException;
             try {
                 CurrentLock.checkHeld(lock);
-                attempts.giveBack(locks, tick.toEpochMilli(), attempt);
+                givenBack.ifPresent(attempt -> attempts.giveBack(locks, tick.toEpochMilli(), attempt));
                 if (locks.administration().status(job).waiters().isEmpty()) {
                     LOG.warn(
                             "Job '{}' hands its tick {} over, but no instance waits for it. Call the method before the"
@@ -262,11 +263,16 @@ final class RunOnceInterceptor implements MethodInterceptor {
 
         private void run(LockHandle lock) {
             hasBegun = true;
-            proceed(lock, "and its tick " + tick + " is used");
+            proceed(lock, true, "and its tick " + tick + " is used");
         }
 
-        /** @param consequence ends the line that logs a failure */
-        private void proceed(LockHandle lock, String consequence) {
+        /**
+         * Calls the method, and returns whether it has handed over.
+         *
+         * @param isLast whether the tick has no further attempt
+         * @param consequence ends the line that logs a failure
+         */
+        private boolean proceed(LockHandle lock, boolean isLast, String consequence) {
             long began = System.nanoTime();
             JobLock jobLock = new JobLock(lock, isClosing);
             Runnable endWatch = overdue.watch(node.get().locks(), schedule, lock, tick.toEpochMilli());
@@ -280,13 +286,14 @@ final class RunOnceInterceptor implements MethodInterceptor {
             endWatch.run();
             thrown = failure;
             if (failure != null && jobLock.wasAsked() && jobLock.isStopRequested()) {
-                stopped("it has stopped for the shutdown, with " + failure);
+                stopped(schedule.attempts().isPresent(), "it has stopped for the shutdown, with " + failure);
                 // The scheduler would log the exception as an error. A job around this one must not count as done.
                 thrown = CurrentLock.isPresent() ? failure : null;
+                return true;
             } else if (isInterrupted
                     && isClosing.getAsBoolean()
-                    && (failure == null || schedule.attempts().isPresent())) {
-                stopped("the shutdown has interrupted it");
+                    && (failure == null || !isLast)) {
+                stopped(!isLast, "the shutdown has interrupted it");
             } else if (failure != null) {
                 outcome = Outcome.FAILED;
                 LOG.warn("Job '{}' has failed, {}: {}", job, consequence, failure.toString());
@@ -295,6 +302,7 @@ final class RunOnceInterceptor implements MethodInterceptor {
                 long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
                 LOG.info("Job '{}' has run for its tick {} in {} ms", job, tick, millis);
             }
+            return false;
         }
 
         private boolean isInterrupt(@Nullable Throwable failure) {
@@ -302,9 +310,9 @@ final class RunOnceInterceptor implements MethodInterceptor {
                     && (failure instanceof InterruptedException || failure.getCause() instanceof InterruptedException);
         }
 
-        private void stopped(String how) {
+        private void stopped(boolean isRepeated, String how) {
             outcome = Outcome.STOPPED;
-            if (schedule.attempts().isPresent()) {
+            if (isRepeated) {
                 LOG.info("Job '{}' hands its tick {} over: {}", job, tick, how);
             } else {
                 LOG.warn("Job '{}' may not have finished its tick {}, which is not repeated: {}", job, tick, how);

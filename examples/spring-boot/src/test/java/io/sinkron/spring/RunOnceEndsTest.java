@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
@@ -179,8 +180,9 @@ class RunOnceEndsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aJobThatReturnsIsDoneUnlessTheShutdownHasInterruptedIt(boolean isInterrupted) {
+    @CsvSource({"false, 2, 0", "true, 2, 1", "true, 1, 0"})
+    void aJobThatTheShutdownInterruptsIsRepeatedWithinItsAttempts(boolean isInterrupted, int most, int repeats) {
+        String attempts = "attempts=" + most;
         String patience = "spring.lifecycle.timeout-per-shutdown-phase=" + (isInterrupted ? "10ms" : "60s");
         Runnable untilInterrupt = () -> {
             begun.complete(null);
@@ -188,12 +190,12 @@ class RunOnceEndsTest {
         };
         try (Sinkron node = Sinkron.inMemory();
                 var app = Apps.start(
-                        node, Jobs.class, ThreadPoolTaskScheduler.class, LifecycleAutoConfiguration.class, patience);
-                var successor = Apps.start(node, Jobs.class)) {
+                        node, Jobs.class, ThreadPoolTaskScheduler.class, LifecycleAutoConfiguration.class, patience, attempts);
+                var successor = Apps.start(node, Jobs.class, attempts)) {
             Runnable work = isInterrupted ? untilInterrupt : this::workUntilTold;
             closeDuring(app, () -> app.getBean(Jobs.class).invoices(work));
             successor.getBean(Jobs.class).invoices(runs::incrementAndGet);
-            assertEquals(isInterrupted ? 1 : 0, runs.get());
+            assertEquals(repeats, runs.get());
         }
     }
 

@@ -63,7 +63,9 @@ class CronRecipeTest {
         for (ZoneId zone : ZONES) {
             assertSameTicks(Schedule.every(Duration.ofMinutes(1)), "* * * * *", zone);
             assertSameTicks(Schedule.every(Duration.ofMinutes(15)), " */15  * * * *", zone);
-            assertSameTicks(hourly, "0 * * * *", zone);
+            for (String hours : List.of("*", "*/1", "0-23")) {
+                assertSameTicks(hourly, "0 " + hours + " * * *", zone);
+            }
             assertSameTicks(after -> hourly.next(after.minusSeconds(1_800)).plusSeconds(1_800), "30 * * * *", zone);
         }
     }

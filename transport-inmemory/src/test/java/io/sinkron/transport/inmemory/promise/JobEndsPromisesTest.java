@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.CancelledException;
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
 import io.sinkron.lock.JobTimer;
@@ -251,6 +252,36 @@ class JobEndsPromisesTest {
         three.pass(ofSeconds(2));
         assertNamesShopAndTick(findings(shop, FindingCode.JOB_LOST_LOCK), tick.plusSeconds(1));
         assertEquals(List.of(tick.toEpochMilli()), lastTicks());
+    }
+
+    @Tag("slow")
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void innerJobsCountUnlessTheyAreInterruptedAndWillBeRepeated(boolean isUntilDone) {
+        List<Boolean> counted = new ArrayList<>();
+        JobTimer timer = begin(isUntilDone, nightly, (due, lock) -> {
+            try {
+                counted.add(locks(shop).runUntilDone(LockRequest.exclusive("ann"), 1, inner -> returnAtInterrupt()));
+            } catch (CancelledException unfinished) {
+                counted.add(false);
+            }
+            counted.add(locks(shop).runUntilDone(LockRequest.exclusive("ben"), 1, inner -> {}));
+        });
+        three.run(shop, timer::close);
+        assertEquals(List.of(!isUntilDone, true), counted);
+    }
+
+    @Test
+    void aSlowRuleDoesNotKeepTheLockOfAFinishedJob() {
+        Schedule slow = after -> {
+            if (!begun.isEmpty()) {
+                three.sleepUninterruptibly(shop, ofSeconds(3));
+            }
+            return Schedule.every(ofMillis(800)).next(after);
+        };
+        begin(false, slow, (due, lock) -> three.sleep(shop, ofMillis(1_200)));
+        three.pass(ofMillis(1_500));
+        assertTrue(three.call(0, () -> locks(0).tryLock(JOB)).isPresent());
     }
 
     @Test
