@@ -1,6 +1,13 @@
 package io.sinkron.spring;
 
 import java.util.List;
+import java.util.ArrayList;
+import java.lang.reflect.Method;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.Pointcut;
+import org.springframework.aop.PointcutAdvisor;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopProxyUtils;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 import org.jspecify.annotations.NullMarked;
@@ -55,14 +62,36 @@ final class EarlyBeans implements BeanFactoryPostProcessor, SmartInitializingSin
 
     @Override
     public void afterSingletonsInstantiated() {
+        // A test may have replaced the listeners' processor. All beans have then counted as early.
+        beans.getBeansOfType(QueueListeners.class, false, false).values().forEach(this::process);
+        missed.clear();
+    }
+
+    private void process(QueueListeners listeners) {
         for (String name : List.copyOf(missed)) {
             String plainName = BeanFactoryUtils.transformedBeanName(name);
             if (beans.containsSingleton(plainName) && beans.isSingleton(name)) {
                 Object bean = beans.getBean(name);
                 LockChecks.connect(bean);
-                beans.getBean(QueueListeners.class).postProcessAfterInitialization(bean, plainName);
+                listeners.addEarly(bean, plainName, method -> missingAdvisors(bean, method));
             }
         }
-        missed.clear();
+    }
+
+    /** Returns the advisors of a method, such as that of transactions, which Spring has created after its bean. */
+    private List<String> missingAdvisors(Object bean, Method method) {
+        List<Advisor> present = new ArrayList<>();
+        for (Object inner = bean; inner instanceof Advised proxy; inner = AopProxyUtils.getSingletonTarget(inner)) {
+            present.addAll(List.of(proxy.getAdvisors()));
+        }
+        Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
+        List<String> missing = new ArrayList<>();
+        beans.getBeansOfType(PointcutAdvisor.class, false, false).forEach((name, advisor) -> {
+            Pointcut where = advisor.getPointcut();
+            if (!present.contains(advisor) && where.getClassFilter().matches(type) && where.getMethodMatcher().matches(method, type)) {
+                missing.add(name);
+            }
+        });
+        return missing;
     }
 }

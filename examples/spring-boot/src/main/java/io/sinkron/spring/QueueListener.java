@@ -31,6 +31,9 @@ import org.springframework.messaging.handler.annotation.Headers;
  * of these names. A header is optional if it has {@code required = false} or a default, or if its parameter is an
  * {@code Optional} or nullable. An optional {@code boolean} is false without its header. Other primitives need a default.
  *
+ * <p>Spring creates a bean early if a configurer or a post-processor needs it, and may then leave out its transactions,
+ * locks or caching. A listener that would run without them is not subscribed, and a warning says so.
+ *
  * <p>A message that doesn't decode to the value, or lacks a required header, goes at once to the dead-letter queue
  * that the properties name. Without one it counts as a failure, because another version of the application may
  * be able to read it.

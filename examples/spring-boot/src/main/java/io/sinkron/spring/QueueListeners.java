@@ -5,6 +5,10 @@ import io.sinkron.queue.QueueConsumer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.lang.reflect.Method;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -24,6 +28,8 @@ import org.springframework.util.Assert;
 /** Finds the {@link QueueListener} methods. They start after all other beans, and stop before them. Thread-safe. */
 @NullMarked
 final class QueueListeners implements BeanPostProcessor, SmartLifecycle, QueueListenerRegistry {
+    private static final Logger LOG = LoggerFactory.getLogger(QueueListener.class);
+
     private final ApplicationContext context;
     private final UsedServices used;
     private final Set<Class<?>> withoutListeners = ConcurrentHashMap.newKeySet();
@@ -40,21 +46,42 @@ final class QueueListeners implements BeanPostProcessor, SmartLifecycle, QueueLi
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
-        Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
-        if (!withoutListeners.contains(type)) {
-            var methods = AnnotatedMethod.all(type, QueueListener.class, AttributeResolver.of(context));
-            if (methods.isEmpty()) {
-                withoutListeners.add(type);
-            }
-            for (AnnotatedMethod<QueueListener> method : methods) {
-                boolean isSingleton = !context.containsBean(beanName) || context.isSingleton(beanName);
-                add(
-                        ListenerMethod.of(method, bean, isSingleton),
-                        bean instanceof FactoryBean ? BeanFactory.FACTORY_BEAN_PREFIX + beanName : beanName,
-                        beanName + "." + method.method().getName());
+        methodsOf(bean).forEach(method -> add(method, bean, beanName));
+        return bean;
+    }
+
+    /** Adds the listeners of a bean that this processor has missed. One that can't run as written is a warning. */
+    void addEarly(Object bean, String beanName, Function<Method, List<String>> missingAdvisors) {
+        for (AnnotatedMethod<QueueListener> method : methodsOf(bean)) {
+            try {
+                List<String> missing = missingAdvisors.apply(method.method());
+                Assert.state(missing.isEmpty(), () -> "Spring has created its bean too early for the advice " + missing
+                        + ". Inject '" + beanName + "' with @Lazy into configurers and post-processors");
+                add(method, bean, beanName);
+            } catch (RuntimeException unfit) {
+                LOG.warn("The listener {} gets no messages: {}", method.name(), unfit.getMessage());
             }
         }
-        return bean;
+    }
+
+    private List<AnnotatedMethod<QueueListener>> methodsOf(Object bean) {
+        Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
+        if (withoutListeners.contains(type)) {
+            return List.of();
+        }
+        var methods = AnnotatedMethod.all(type, QueueListener.class, AttributeResolver.of(context));
+        if (methods.isEmpty()) {
+            withoutListeners.add(type);
+        }
+        return methods;
+    }
+
+    private void add(AnnotatedMethod<QueueListener> method, Object bean, String beanName) {
+        boolean isSingleton = !context.containsBean(beanName) || context.isSingleton(beanName);
+        add(
+                ListenerMethod.of(method, bean, isSingleton),
+                bean instanceof FactoryBean ? BeanFactory.FACTORY_BEAN_PREFIX + beanName : beanName,
+                beanName + "." + method.method().getName());
     }
 
     private synchronized void add(ListenerMethod method, String beanName, String usualId) {

@@ -10,6 +10,7 @@ import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.spring.support.Transaction;
 import io.sinkron.spring.support.Transactions;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +23,7 @@ final class TransactionalSender implements QueueSender {
     private final Sinkron node;
     private final MessageCodecs codecs;
     private final boolean isRequired;
+    private final AtomicBoolean hasWarnedOfEnvelope = new AtomicBoolean();
 
     /** Whether the last send after a commit has failed. The next ones don't wait for a node that isn't ready. */
     private volatile boolean hasFailed;
@@ -56,6 +58,13 @@ final class TransactionalSender implements QueueSender {
     }
 
     private Bytes encode(String queue, Object value) {
+        // It is not refused, because a consumer may read that JSON on purpose.
+        if (value instanceof org.springframework.messaging.Message && !hasWarnedOfEnvelope.getAndSet(true)) {
+            LOG.warn(
+                    "Spring's Message is sent to the queue '{}' as one value, so a listener doesn't get its payload."
+                            + " Send the payload, or an io.sinkron.queue.Message with headers",
+                    queue);
+        }
         try {
             return Bytes.copyOf(codecs.of(value.getClass()).encode(value));
         } catch (Exception failed) {

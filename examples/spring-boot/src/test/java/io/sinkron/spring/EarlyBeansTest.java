@@ -20,6 +20,7 @@ import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.cache.annotation.CachingConfigurer;
 import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.core.Ordered;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 
 /** The starter works with the finished bean, whenever Spring creates it and adds its proxies. */
@@ -108,6 +109,45 @@ class EarlyBeansTest {
         BeanFactoryPostProcessor last = beans -> ((BeanDefinitionRegistry) beans)
                 .registerBeanDefinition("wrapping", new RootBeanDefinition(Wrapping.class));
         assertSteps(List.of("wrapped", "locked"), Alerts.class, last);
+    }
+
+    /** Spring creates this processor before the one that makes proxies is registered. */
+    record NeedsAlertsFirst(Alerts alerts) implements BeanPostProcessor, Ordered {
+        @Override
+        public int getOrder() {
+            return 0;
+        }
+    }
+
+    static class Wrong extends Alerts {
+        @QueueListener("others")
+        public void withoutValue() {}
+    }
+
+    @Test
+    void anEarlyListenerWithoutItsLockLeavesItsMessagesInTheQueue() {
+        try (Logs logs = new Logs();
+                var app = Apps.start(Alerts.class, NeedsAlertsFirst.class)) {
+            assertEquals(Set.of(), app.getBean(QueueListenerRegistry.class).ids());
+            assertEquals(1, logs.with("WARN", "sinkronLockAdvisor", "@Lazy").size(), logs::toString);
+        }
+    }
+
+    @Test
+    void aWrongEarlyListenerIsAWarning() {
+        try (Logs logs = new Logs()) {
+            Apps.start(Wrong.class, NeedsAlerts.class).close();
+            assertEquals(1, logs.with("WARN", "withoutValue").size(), logs::toString);
+        }
+    }
+
+    @Test
+    void aTestCanReplaceTheRegistry() {
+        BeanFactoryPostProcessor replacing = beans -> ((BeanDefinitionRegistry) beans)
+                .removeBeanDefinition(beans.getBeanNamesForType(QueueListenerRegistry.class)[0]);
+        try (var app = Apps.start(Alerts.class, replacing)) {
+            assertEquals(0, app.getBeanNamesForType(QueueListenerRegistry.class).length);
+        }
     }
 
     @Test

@@ -19,6 +19,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.messaging.MessageHeaders;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.messaging.handler.annotation.Headers;
+import org.springframework.messaging.support.GenericMessage;
 
 /** A listener has the parameters that it had with one of Spring's own listener annotations. */
 @Timeout(120)
@@ -89,6 +90,16 @@ class ListenerParametersTest {
                                 .header("id", "7")));
         assertEquals(
                 List.of(ORDER, "7", "7"), arguments("headers", Message.of(ORDER).header("tenant", "7")));
+    }
+
+    @Test
+    void sendingSpringsMessageGetsOneWarning() {
+        try (Logs logs = new Logs()) {
+            for (int i = 0; i < 2; i++) {
+                app.getBean(QueueSender.class).send("envelopes", new GenericMessage<>(ORDER));
+            }
+            assertEquals(1, logs.with("WARN", "'envelopes'").size(), logs::toString);
+        }
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.time.OffsetDateTime;
 import java.util.AbstractList;
@@ -50,6 +51,18 @@ class LostFieldsTest {
 
     record Owner(Account account) {}
 
+    record Bank(List<Account> accounts) {}
+
+    static class Product {
+        public Object number = 17L;
+
+        public String getCategory() {
+            throw new AssertionError("loaded");
+        }
+    }
+
+    record Cart(@JsonIgnoreProperties("category") List<Product> products) {}
+
     @BeforeAll
     static void start() {
         app = Apps.start(Caching.class, "sinkron.caches[own.objects].values=local");
@@ -72,6 +85,7 @@ class LostFieldsTest {
         return List.of(
                 account,
                 new Owner(account),
+                new Bank(List.of(new Account(), account)),
                 List.of(new Account(), account),
                 Map.of("owners", Set.of(new Owner(account))),
                 new Account[] {account});
@@ -94,6 +108,11 @@ class LostFieldsTest {
         assertWarnsOnce("isBlocked", account -> account.isBlocked = true);
         assertWarnsOnce("password", account -> account.password = "secret");
         assertWarnsOnce("roles", account -> account.roles.add("secret"));
+    }
+
+    @Test
+    void aPropertyThatTheParentExcludesIsNotRead() {
+        assertEquals(List.of(), warnings("carts", new Cart(List.of(new Product()))));
     }
 
     @Test

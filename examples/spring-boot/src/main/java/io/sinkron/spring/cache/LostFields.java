@@ -6,6 +6,8 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.IdentityHashMap;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
@@ -36,8 +38,11 @@ final class LostFields {
         Object copy(Object value) throws Exception;
     }
 
-    /** The copy is null for an element of a collection, whose order and type JSON may have changed. */
-    private record Part(Object value, @Nullable Object copy) {}
+    /**
+     * @param copy null for an element of a collection whose order JSON may have changed
+     * @param isInField whether a field's annotations may exclude some of it, so that it must not be written on its own
+     */
+    private record Part(Object value, @Nullable Object copy, boolean isInField) {}
 
     private LostFields(Copier copier) {
         this.copier = copier;
@@ -46,7 +51,7 @@ final class LostFields {
     /** Returns a field that the copy has lost, the outermost first. Never fails. */
     static Optional<Field> find(Object value, @Nullable Object copy, Copier copier) {
         LostFields search = new LostFields(copier);
-        search.add(value, copy);
+        search.add(value, copy, false);
         Optional<Field> lost = Optional.empty();
         while (lost.isEmpty() && !search.open.isEmpty()) {
             try {
@@ -58,9 +63,9 @@ final class LostFields {
         return lost;
     }
 
-    private void add(@Nullable Object value, @Nullable Object copy) {
+    private void add(@Nullable Object value, @Nullable Object copy, boolean isInField) {
         if (value != null && !isSimple(value) && seen.size() < MAX_OBJECTS && seen.add(value)) {
-            open.add(new Part(value, copy));
+            open.add(new Part(value, copy, isInField));
         }
     }
 
@@ -68,14 +73,16 @@ final class LostFields {
         Object value = part.value();
         Collection<?> elements = elements(value);
         if (elements != null) {
-            elements.stream().limit(MAX_OBJECTS).forEach(element -> add(element, null));
+            Iterator<?> copied = value instanceof List && part.copy() instanceof List<?> list && list.size() == elements.size()
+                    ? list.iterator() : Collections.emptyIterator();
+            elements.stream().limit(MAX_OBJECTS).forEachOrdered(element -> add(element, copied.hasNext() ? copied.next() : null, part.isInField()));
             return Optional.empty();
         } else if (ValueFields.of(value.getClass()).isEmpty()) {
             return Optional.empty();
         }
         Object copy = part.copy();
         if (copy == null || !copy.getClass().isInstance(value)) {
-            copy = copies++ < MAX_COPIES ? copier.copy(value) : null;
+            copy = !part.isInField() && copies++ < MAX_COPIES ? copier.copy(value) : null;
         }
         return copy == null ? Optional.empty() : compareFields(value, copy);
     }
@@ -98,7 +105,7 @@ final class LostFields {
             if (copied == null || (isHidden ? !PlainData.isSame(content, copied) : isLost(content, copied))) {
                 return Optional.of(field);
             } else if (!isHidden) {
-                add(content, copied);
+                add(content, copied, true);
             }
         }
         return Optional.empty();
