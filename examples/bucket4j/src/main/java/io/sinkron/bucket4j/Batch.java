@@ -18,7 +18,7 @@ final class Batch {
     static final long FOR_EVER = Long.MAX_VALUE;
 
     /** The steps that end the calls, in the order of the calls. */
-    final List<BucketCall.End> ends;
+    final List<Runnable> ends;
 
     /** The bucket after the last call; null if no call has changed it. */
     final byte @Nullable [] changed;
@@ -26,7 +26,7 @@ final class Batch {
     /** How long the changed bucket must be kept. */
     final long lifeMillis;
 
-    private Batch(List<BucketCall.End> ends, byte @Nullable [] changed, long lifeMillis) {
+    private Batch(List<Runnable> ends, byte @Nullable [] changed, long lifeMillis) {
         this.ends = ends;
         this.changed = changed;
         this.lifeMillis = lifeMillis;
@@ -43,7 +43,7 @@ final class Batch {
             byte @Nullable [] stored,
             LongSupplier clock,
             ExpirationAfterWriteStrategy expiration) {
-        List<BucketCall.End> ends = new ArrayList<>(calls.size());
+        List<Runnable> ends = new ArrayList<>(calls.size());
         byte[] changed = null;
         long lifeMillis = 0;
         for (BucketCall<?> call : calls) {
@@ -51,7 +51,7 @@ final class Batch {
                 // Each command gets a state of its own, because commands also alter a state that they don't store.
                 MutableBucketEntry bucket = new MutableBucketEntry(changed == null ? stored : changed);
                 long now = clock.getAsLong();
-                BucketCall.End end = call.run(bucket, now);
+                Runnable end = call.run(bucket, now);
                 if (bucket.isStateModified()) {
                     long life = lifeMillis(bucket.get(), now, expiration);
                     changed = bucket.getStateBytes(call.request.getBackwardCompatibilityVersion());

@@ -12,10 +12,7 @@ final class BucketCall<T> {
     /** By {@link System#nanoTime}. */
     final long deadlineNanos;
 
-    final CompletableFuture<CommandResult<T>> result;
-
-    /** Completes when a thread blocks on the result. */
-    final CompletableFuture<Void> awaited;
+    final CompletableFuture<CommandResult<T>> result = new CompletableFuture<>();
 
     /** Wakes a blocked caller, because the call has ended or is the first in its queue. */
     final CompletableFuture<Void> signal = new CompletableFuture<>();
@@ -23,29 +20,22 @@ final class BucketCall<T> {
     BucketCall(Request<T> request, long deadlineNanos) {
         this.request = request;
         this.deadlineNanos = deadlineNanos;
-        // Bucket4j creates an absent bucket by a second command, while its caller waits for a stage of the first.
-        this.awaited = request.getCommand().isInitializationCommand()
-                ? AwaitedFuture.ofComposing()
-                : new CompletableFuture<>();
-        this.result = new AwaitedFuture<>(awaited);
-    }
-
-    /** The last step of a call, which runs its continuations. Only its first run has an effect. */
-    record End(BucketCall<?> call, Runnable completion) {
-        void run() {
-            completion.run();
-            call.signal.complete(null);
-        }
     }
 
     /** Runs the command, and returns the step that ends the call with its result. */
-    End run(MutableBucketEntry bucket, long nowNanos) {
+    Runnable run(MutableBucketEntry bucket, long nowNanos) {
         CommandResult<T> answer = request.getCommand().execute(bucket, nowNanos);
-        return new End(this, () -> result.complete(answer));
+        return () -> {
+            result.complete(answer);
+            signal.complete(null);
+        };
     }
 
     /** Returns the step that ends the call with a failure. */
-    End failing(Throwable failure) {
-        return new End(this, () -> result.completeExceptionally(failure));
+    Runnable failing(Throwable failure) {
+        return () -> {
+            result.completeExceptionally(failure);
+            signal.complete(null);
+        };
     }
 }

@@ -76,7 +76,7 @@ final class BucketQueue<K> {
      * @param done completes when the cache has answered
      * @param end waits for that answer, takes the calls that it ends out of the queue, and returns their last steps
      */
-    record Step(CompletableFuture<?> done, Supplier<List<BucketCall.End>> end) {}
+    record Step(CompletableFuture<?> done, Supplier<List<Runnable>> end) {}
 
     /** Ends the function of a write so that nothing is written. */
     private static final class NotWritten extends RuntimeException {
@@ -116,13 +116,13 @@ final class BucketQueue<K> {
                 .toList();
     }
 
-    private synchronized List<BucketCall.End> finish(Batch batch) {
+    private synchronized List<Runnable> finish(Batch batch) {
         batch.ends.forEach(end -> calls.remove());
         return batch.ends;
     }
 
-    private synchronized List<BucketCall.End> fail(int count, Throwable failure) {
-        List<BucketCall.End> ends = new ArrayList<>();
+    private synchronized List<Runnable> fail(int count, Throwable failure) {
+        List<Runnable> ends = new ArrayList<>();
         while (ends.size() < count) {
             ends.add(calls.remove().failing(failure));
         }
@@ -200,7 +200,7 @@ final class BucketQueue<K> {
                         new Refusal.OutcomeUnknown("the bucket was written, and has changed again before the answer")));
     }
 
-    private List<BucketCall.End> failed(Throwable failure, List<Batch> runs) {
+    private List<Runnable> failed(Throwable failure, List<Batch> runs) {
         if (failure.getCause() instanceof NotWritten unwritten) {
             needsReserve |= unwritten.batch.changed != null;
             expect(unwritten.batch);

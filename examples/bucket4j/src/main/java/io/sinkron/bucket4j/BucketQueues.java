@@ -4,7 +4,9 @@ import io.sinkron.cache.CoherentCache;
 import io.sinkron.runtime.Callbacks;
 import io.sinkron.runtime.RevocableFuture;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +31,7 @@ final class BucketQueues<K> {
     private final CoherentCache<K, byte[]> cache;
     private final BucketQueue.Rules rules;
     private final ConcurrentHashMap<Name, BucketQueue<K>> queues = new ConcurrentHashMap<>();
+    private final Map<Name, Queue<Runnable>> undelivered = new HashMap<>();
 
     /** @param key as encoded, because a key such as an array may lack {@code equals} */
     private record Name(ByteBuffer key, boolean isBlocking) {}
@@ -52,7 +55,7 @@ final class BucketQueues<K> {
             }
         }
         while (!call.result.isDone()) {
-            place.queue().begin(call).end().get().forEach(BucketCall.End::run);
+            place.queue().begin(call).end().get().forEach(Runnable::run);
         }
         BucketCall<?> next = next(name);
         if (next != null) {
@@ -70,12 +73,12 @@ final class BucketQueues<K> {
     }
 
     /** Begins the next step, and returns the calls to end. They come second, because continuations may block. */
-    private Queue<BucketCall.End> goOn(Name name, BucketQueue<K> queue, List<BucketCall.End> ended) {
-        Queue<BucketCall.End> ends = new ConcurrentLinkedQueue<>(ended);
+    private Queue<Runnable> goOn(Name name, BucketQueue<K> queue, List<Runnable> ended) {
+        Queue<Runnable> ends = new ConcurrentLinkedQueue<>(ended);
         for (BucketCall<?> first = next(name); first != null; first = next(name)) {
             BucketQueue.Step step = queue.begin(first);
             if (!step.done().isDone()) {
-                after(step.done(), () -> goOn(name, queue, step.end().get()));
+                after(name, first, step.done(), () -> goOn(name, queue, step.end().get()));
                 break;
             }
             ends.addAll(step.end().get());
@@ -84,34 +87,40 @@ final class BucketQueues<K> {
     }
 
     /** Goes on when the cache has answered, and ends the calls that this returns. */
-    private static void after(CompletableFuture<?> answered, Supplier<Queue<BucketCall.End>> next) {
+    private void after(Name name, BucketCall<?> first, CompletableFuture<?> answered, Supplier<Queue<Runnable>> next) {
         if (answered instanceof RevocableFuture<?> call && call.callbacks().hasExecutorOfApplication()) {
-            call.thenRunForAdapter(() -> deliverOn(call.callbacks(), next.get()));
+            call.thenRunForAdapter(() -> deliverOn(call.callbacks(), name, first, next.get()));
         } else {
             var unused = answered.whenComplete((answer, failure) -> deliver(next.get()));
         }
     }
 
     /**
-     * Ends calls on the application's executor, where their continuations belong. A thread that blocks on a result may
-     * be one of that executor, so a spare thread soon takes that call over.
+     * Ends calls on the application's executor, where their continuations belong. The results of a bucket share one
+     * waiting task, so a busy bucket doesn't fill the executor's queue.
      */
-    private static void deliverOn(Callbacks callbacks, Queue<BucketCall.End> ends) {
-        List<BucketCall.End> all = List.copyOf(ends);
-        if (all.isEmpty()) {
-            return;
-        }
-        long leftNanos = all.get(0).call().deadlineNanos - System.nanoTime();
-        callbacks.run(() -> deliver(ends), callbacks.platform().nanos() + leftNanos);
-        for (BucketCall.End end : all) {
-            var unused = end.call()
-                    .awaited
-                    .thenRun(() -> callbacks.run(end::run, callbacks.platform().nanos()));
+    private void deliverOn(Callbacks callbacks, Name name, BucketCall<?> first, Queue<Runnable> ends) {
+        if (!ends.isEmpty() && addUndelivered(name, ends)) {
+            long beginBy = callbacks.platform().nanos() + (first.deadlineNanos - System.nanoTime());
+            callbacks.run(() -> deliver(takeUndelivered(name)), beginBy);
         }
     }
 
+    /** Returns whether no earlier result of the bucket waits. */
+    private synchronized boolean addUndelivered(Name name, Queue<Runnable> ends) {
+        Queue<Runnable> earlier = undelivered.putIfAbsent(name, ends);
+        if (earlier != null) {
+            earlier.addAll(ends);
+        }
+        return earlier == null;
+    }
+
+    private synchronized Queue<Runnable> takeUndelivered(Name name) {
+        return Objects.requireNonNull(undelivered.remove(name));
+    }
+
     /** Ends calls on this thread. Another thread takes over if a continuation blocks this one. */
-    private static void deliver(Queue<BucketCall.End> ends) {
+    private static void deliver(Queue<Runnable> ends) {
         if (ends.size() > 1) {
             SOON.execute(() -> {
                 if (!ends.isEmpty()) {
@@ -119,7 +128,7 @@ final class BucketQueues<K> {
                 }
             });
         }
-        for (BucketCall.End end = ends.poll(); end != null; end = ends.poll()) {
+        for (Runnable end = ends.poll(); end != null; end = ends.poll()) {
             end.run();
         }
     }

@@ -44,8 +44,8 @@ import org.jspecify.annotations.Nullable;
  * between two steps. At most 65,536 blocked and as many asynchronous calls may wait for one bucket.
  *
  * <p>Buckets are changed on the node's threads, also if the node or the cache has an executor. The node's executor runs
- * only the continuations of asynchronous calls. If it is busy while a thread waits in {@code get} or {@code join} of
- * such a call, a spare thread runs them.
+ * only the continuations of asynchronous calls. Their results wait for it, so let that executor's own tasks make
+ * blocking calls.
  *
  * <p>An idle bucket expires 10 s after it is full again; {@link Builder#expirationAfterWrite} changes that. If its last
  * calls were concurrent, it may stay up to four times as long and 1.5 s more, which changes no limit. A bucket that needs
@@ -117,7 +117,7 @@ public final class SinkronProxyManager<K> extends AbstractCompareAndSwapBasedPro
         Optional<Batch> unchanged = cache.getIfLocal(key, ReadMode.STRICT)
                 .map(copy -> rules.run(List.of(call), copy.value()))
                 .filter(batch -> batch.changed == null);
-        unchanged.ifPresent(batch -> batch.ends.forEach(BucketCall.End::run));
+        unchanged.ifPresent(batch -> batch.ends.forEach(Runnable::run));
         return unchanged.isPresent();
     }
 

@@ -15,6 +15,10 @@ import io.sinkron.cache.CacheConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -71,14 +75,24 @@ class BucketThreadsTest {
     }
 
     @Test
-    void aThreadThatWaitsForAnAsynchronousCallNeedsNoExecutor() throws Exception {
+    void theResultsOfOneBucketWaitInOrderAsOneTaskOfTheExecutor() throws Exception {
         try (Sinkron node = busyNode()) {
+            Bucket blocking = buckets(node, limits()).getProxy("k", () -> LIMIT);
+            assertTrue(blocking.tryConsume(1));
             AsyncBucketProxy bucket = async(node);
-            assertTrue(bucket.tryConsume(1).get());
-            assertTrue(bucket.tryConsume(99).get());
-            // The node knows that the bucket is absent, so Bucket4j creates it from the calling thread.
-            buckets(node, limits()).removeProxy("k");
-            assertTrue(bucket.tryConsume(100).get());
+            List<Integer> calls = IntStream.range(0, 20).boxed().toList();
+            List<Integer> ended = new CopyOnWriteArrayList<>();
+            for (int call : calls) {
+                CompletableFuture<Void> result = bucket.tryConsume(1).thenRun(() -> ended.add(call));
+                assertThrows(TimeoutException.class, () -> result.get(5, TimeUnit.MILLISECONDS));
+                awaitTokens(blocking, 98 - call);
+            }
+            assertEquals(List.of(), ended);
+            while (ended.isEmpty()) {
+                backlog.take().run();
+            }
+            // The last result may still be on its way.
+            assertEquals(calls.subList(0, 19), List.copyOf(ended).subList(0, 19));
         }
     }
 
