@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.Durability;
 import io.sinkron.cache.PutOptions;
+import io.sinkron.queue.PurgeOptions;
 import io.sinkron.cache.ReadMode;
 import io.sinkron.cluster.ClusterService;
 import io.sinkron.cluster.MembershipChange;
@@ -159,6 +160,7 @@ class CallContractTest {
         others.put(Duration.class, Duration.ofSeconds(1));
         others.put(CallOptions.class, CallOptions.DEFAULT);
         others.put(PutOptions.class, PutOptions.DEFAULT);
+        others.put(PurgeOptions.class, PurgeOptions.defaults().discardRedriven(true));
         others.put(ConsumerOptions.class, ConsumerOptions.defaults());
         others.put(QueueSettings.class, QueueSettings.defaults());
         others.put(LockRequest.class, LockRequest.exclusive("a"));

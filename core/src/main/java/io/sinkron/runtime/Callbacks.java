@@ -5,6 +5,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
@@ -41,6 +42,7 @@ public final class Callbacks implements Executor {
     private final Executor urgent;
 
     private final SharedThreads shared;
+    private final AtomicInteger spareQueries = new AtomicInteger();
     private final Runnable atBound;
     private final Executor handover;
     private final ConcurrentLinkedQueue<Piece> handed = new ConcurrentLinkedQueue<>();
@@ -147,12 +149,40 @@ public final class Callbacks implements Executor {
      * @param beginBy the time of {@link Platform#nanos} by which it must begin
      */
     public void run(Runnable code, long beginBy) {
-        run(new Piece(code, beginBy, spare));
+        run(new Piece(code, beginBy, 0, spare));
+    }
+
+    /**
+     * Runs a task that calls the application's database. Caches often share one, so such tasks of all shares take turns
+     * at {@link #MAX_SPARE_THREADS} spare threads. A task gets one beyond these only when it has waited in vain.
+     *
+     * @param beginBy the time by which it begins if no other share occupies those threads
+     * @param turnNanos how much longer it may wait for its turn; positive
+     */
+    public void runQuery(Runnable code, long beginBy, long turnNanos) {
+        run(new Piece(code, beginBy, turnNanos, this::queryOnSpareThread));
+    }
+
+    private void queryOnSpareThread(Runnable query) {
+        spareQueries.incrementAndGet();
+        shared.spareQueries.incrementAndGet();
+        spare.execute(() -> {
+            query.run();
+            shared.spareQueries.decrementAndGet();
+            spareQueries.decrementAndGet();
+        });
+    }
+
+    /** Other caches may occupy an executor of the application, so a few spare threads stand in for it at once. */
+    private boolean hasTurn() {
+        int own = spareQueries.get();
+        int all = shared.spareQueries.get();
+        return all < MAX_SPARE_THREADS || all <= own || (hasExecutorOfApplication() && own < platform.callbackThreads());
     }
 
     /** Runs a task that tells the application of a loss. It begins within 20 ms, however busy the executor is. */
     public void runAtOnce(Runnable code) {
-        run(new Piece(code, platform.nanos(), urgent));
+        run(new Piece(code, platform.nanos(), 0, urgent));
     }
 
     /** Runs a task on a thread that does nothing else, so it waits behind nothing. The caller bounds such tasks. */
@@ -237,7 +267,8 @@ public final class Callbacks implements Executor {
         }
         long soon = platform.nanos() + CHECK_NANOS;
         handed.removeIf(piece -> {
-            if (piece.beginBy - soon <= 0) {
+            long lateNanos = soon - piece.beginBy;
+            if (lateNanos >= piece.turnNanos || (lateNanos >= 0 && hasTurn())) {
                 onSpareThread(piece, "is busy");
             }
             return piece.hasBegun();
@@ -252,10 +283,12 @@ public final class Callbacks implements Executor {
     private final class Piece implements Runnable {
         private final AtomicReference<Runnable> code;
         private final long beginBy;
+        private final long turnNanos;
         private final Executor substitute;
         private volatile Thread hander;
 
-        Piece(Runnable code, long beginBy, Executor substitute) {
+        Piece(Runnable code, long beginBy, long turnNanos, Executor substitute) {
+            this.turnNanos = turnNanos;
             this.substitute = substitute;
             this.code = new AtomicReference<>(code);
             this.beginBy = beginBy;

@@ -17,6 +17,7 @@ import io.sinkron.machine.cache.CacheRequest.Updater;
 import io.sinkron.machine.cache.CacheRequest.Updater.Change;
 import io.sinkron.runtime.Failures;
 import io.sinkron.service.Operation;
+import io.sinkron.runtime.Callbacks;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -112,8 +113,10 @@ final class CacheRefreshes<K, V> {
 
     private CompletableFuture<Boolean> refresh(K key, Value old) {
         long began = parts.nanos();
-        return TimedRun.on(
-                        parts.threads().loads, () -> load(key), parts.config().loadTimeout())
+        Callbacks loads = parts.threads().loads;
+        Duration longest = parts.config().loadTimeout();
+        // No reader waits, so a refresh waits for its turn as long as it can.
+        return TimedRun.on(loads, (code, beginBy) -> loads.runQuery(code, beginBy, longest.toNanos()), () -> load(key), longest)
                 .whenComplete((loaded, error) -> {
                     parts.counters().loaded(parts.nanos() - began, error != null);
                     if (error != null) {

@@ -3,6 +3,7 @@ package io.sinkron.service.cache;
 import io.sinkron.runtime.Callbacks;
 import io.sinkron.runtime.Platform;
 import io.sinkron.runtime.Signal;
+import java.net.SocketTimeoutException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
@@ -52,13 +53,14 @@ final class CallingThread {
      * @param thrown null if the code has returned
      */
     boolean wasInterrupted(@Nullable Throwable thrown) {
-        return thread.equals(Thread.currentThread()) && (thread.isInterrupted() || isFromInterrupt(thrown));
+        // One catch block often takes both an IOException and an InterruptedException, and sets the flag for either.
+        return thread.equals(Thread.currentThread()) && (hasCause(thrown, InterruptedException.class) || (thread.isInterrupted() && !hasCause(thrown, SocketTimeoutException.class)));
     }
 
-    private static boolean isFromInterrupt(@Nullable Throwable thrown) {
+    private static boolean hasCause(@Nullable Throwable thrown, Class<?> type) {
         Throwable cause = thrown;
         for (int i = 0; cause != null && i < MAX_CAUSES; i++) {
-            if (cause instanceof InterruptedException) {
+            if (type.isInstance(cause)) {
                 return true;
             }
             cause = cause.getCause();

@@ -107,6 +107,62 @@ class LoadPromisesTest {
         assertEquals(0, running.get());
     }
 
+    /** Opens caches whose loaders share a database, and notes the most queries that it has had at once. */
+    private List<CoherentCache<String, String>> onOneDatabase(int count, Duration query, AtomicInteger most) {
+        AtomicInteger running = new AtomicInteger();
+        CacheLoader<String, String> loader = key -> {
+            most.accumulateAndGet(running.incrementAndGet(), Math::max);
+            try {
+                return taking(0, query, "row").load(key);
+            } finally {
+                running.decrementAndGet();
+            }
+        };
+        return keys(count).stream().map(name -> open(0, CacheConfig.builder(name).refreshAfter(SECOND).loader(loader))).toList();
+    }
+
+    @Test
+    @Tag("slow")
+    void aBurstInSeveralCachesSharesTheSpareThreads() {
+        AtomicInteger most = new AtomicInteger();
+        onOneDatabase(3, Duration.ofMillis(200), most).stream()
+                .map(cache -> cluster.begin(0, () -> cache.getAll(keys(130)).failures()))
+                .toList()
+                .forEach(failures -> assertEquals(Map.of(), cluster.await(failures)));
+        assertTrue(most.get() <= 3 * 8 + 64, most::toString);
+    }
+
+    @Test
+    @Tag("slow")
+    void refreshesShareTheSpareThreadsHoweverLongTheyWait() {
+        AtomicInteger most = new AtomicInteger();
+        var caches = onOneDatabase(3, SECOND.multipliedBy(4), most);
+        cluster.run(0, () -> caches.forEach(cache -> keys(60).forEach(key -> cache.get(key, absent -> "old"))));
+        cluster.pass(SECOND.multipliedBy(2));
+        cluster.run(0, () -> caches.forEach(cache -> keys(60).forEach(cache::get)));
+        cluster.pass(SECOND.multipliedBy(11));
+        assertEquals(180, loads.get());
+        assertTrue(most.get() <= 3 * 8 + 64, most::toString);
+    }
+
+    @Test
+    @Tag("slow")
+    void aBurstBesideAHungCacheGetsSpareThreadsOfItsOwn() {
+        var hung = open(0, CacheConfig.builder("hung").loader(taking(0, MINUTE, "never")));
+        var healthy = open(0, config().loader(taking(0, Duration.ofMillis(200), "row")));
+        var unused = cluster.begin(0, () -> hung.getAll(keys(100)));
+        cluster.pass(SECOND.multipliedBy(2));
+        assertEquals(Map.of(), cluster.call(0, () -> healthy.getAll(keys(400)).failures()));
+    }
+
+    @Test
+    void aSocketsTimeoutIsSharedAlthoughItsCatchBlockSetsTheFlag() {
+        readersBehind(key -> {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(new SocketTimeoutException());
+        }).forEach(reader -> assertThrows(LoadFailedException.class, () -> cluster.await(reader)));
+    }
+
     private List<Finding> warnings(int host) {
         return cluster.node(host).cluster().findings().stream()
                 .filter(finding -> FindingCode.CACHE_THREADS_BUSY.matches(finding))
