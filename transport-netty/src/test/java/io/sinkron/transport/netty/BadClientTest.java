@@ -184,6 +184,15 @@ class BadClientTest {
                 assertTrue(peer.isClosed(), "seed " + seed);
             }
         }
+        // A busy member may see the end of each stream before its handshake, so these clients wait for their welcome.
+        for (long seed = Effort.firstSeed(); seed < Effort.firstSeed() + Effort.scale(30); seed++) {
+            try (RawPeer peer = new RawPeer(address)) {
+                peer.send(RawPeer.frame(Frame.HELLO, RawPeer.clientHello(RawPeer.FRAMING, "")));
+                assertEquals(Frame.WELCOME, peer.receive()[0]);
+                peer.sendLast(fuzzed(new Random(seed), Frame.MESSAGE, ""));
+                assertTrue(peer.isClosed(), "seed " + seed);
+            }
+        }
         assertTrue(member.clients.opened.size() > 1, "some got past the handshake");
         assertTrue(member.transport.stats().refused() > 0
                 && member.transport.stats().badInput() > 0);
