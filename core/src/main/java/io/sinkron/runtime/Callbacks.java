@@ -177,7 +177,9 @@ public final class Callbacks implements Executor {
     private boolean hasTurn() {
         int own = spareQueries.get();
         int all = shared.spareQueries.get();
-        return all < MAX_SPARE_THREADS || all <= own || (hasExecutorOfApplication() && own < platform.callbackThreads());
+        return all < MAX_SPARE_THREADS
+                || all <= own
+                || (hasExecutorOfApplication() && own < platform.callbackThreads());
     }
 
     /** Runs a task that tells the application of a loss. It begins within 20 ms, however busy the executor is. */

@@ -15,9 +15,9 @@ import io.sinkron.machine.cache.CacheRequest.Get;
 import io.sinkron.machine.cache.CacheRequest.Unclaim;
 import io.sinkron.machine.cache.CacheRequest.Updater;
 import io.sinkron.machine.cache.CacheRequest.Updater.Change;
+import io.sinkron.runtime.Callbacks;
 import io.sinkron.runtime.Failures;
 import io.sinkron.service.Operation;
-import io.sinkron.runtime.Callbacks;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -116,7 +116,11 @@ final class CacheRefreshes<K, V> {
         Callbacks loads = parts.threads().loads;
         Duration longest = parts.config().loadTimeout();
         // No reader waits, so a refresh waits for its turn as long as it can.
-        return TimedRun.on(loads, (code, beginBy) -> loads.runQuery(code, beginBy, longest.toNanos()), () -> load(key), longest)
+        return TimedRun.on(
+                        loads,
+                        (code, beginBy) -> loads.runQuery(code, beginBy, longest.toNanos()),
+                        () -> load(key),
+                        longest)
                 .whenComplete((loaded, error) -> {
                     parts.counters().loaded(parts.nanos() - began, error != null);
                     if (error != null) {

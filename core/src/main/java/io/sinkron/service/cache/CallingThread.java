@@ -54,7 +54,9 @@ final class CallingThread {
      */
     boolean wasInterrupted(@Nullable Throwable thrown) {
         // One catch block often takes both an IOException and an InterruptedException, and sets the flag for either.
-        return thread.equals(Thread.currentThread()) && (hasCause(thrown, InterruptedException.class) || (thread.isInterrupted() && !hasCause(thrown, SocketTimeoutException.class)));
+        return thread.equals(Thread.currentThread())
+                && (hasCause(thrown, InterruptedException.class)
+                        || (thread.isInterrupted() && !hasCause(thrown, SocketTimeoutException.class)));
     }
 
     private static boolean hasCause(@Nullable Throwable thrown, Class<?> type) {

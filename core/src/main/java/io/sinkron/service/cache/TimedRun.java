@@ -51,7 +51,8 @@ final class TimedRun<T> implements Runnable {
 
     /** Returns threads for code that a caller waits for. Behind other caches it waits three times as long at most. */
     static ObjLongConsumer<Runnable> asQuery(Callbacks callbacks) {
-        return (code, beginBy) -> callbacks.runQuery(code, beginBy, Math.max(1, 2 * (beginBy - callbacks.platform().nanos())));
+        return (code, beginBy) -> callbacks.runQuery(
+                code, beginBy, Math.max(1, 2 * (beginBy - callbacks.platform().nanos())));
     }
 
     /**

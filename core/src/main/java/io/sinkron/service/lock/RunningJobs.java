@@ -76,7 +76,8 @@ public final class RunningJobs {
         }
         TickAttempts timer = timers.get(thread);
         lock.stopWhen(() -> timer == null ? areTimersStopped : timer.jobAsksForStop());
-        return Optional.of(add(lock.name(), thread, Optional.empty(), timer == null ? () -> false : timer.interruptFromNowOn()));
+        return Optional.of(
+                add(lock.name(), thread, Optional.empty(), timer == null ? () -> false : timer.interruptFromNowOn()));
     }
 
     /** It is logged apart from the finding, because a node that stops lists no findings. */

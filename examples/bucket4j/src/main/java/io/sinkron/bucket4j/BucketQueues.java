@@ -78,7 +78,11 @@ final class BucketQueues<K> {
         for (BucketCall<?> first = next(name); first != null; first = next(name)) {
             BucketQueue.Step step = queue.begin(first);
             if (!step.done().isDone()) {
-                after(name, first, step.done(), () -> goOn(name, queue, step.end().get()));
+                after(
+                        name,
+                        first,
+                        step.done(),
+                        () -> goOn(name, queue, step.end().get()));
                 break;
             }
             ends.addAll(step.end().get());

@@ -1,16 +1,16 @@
 package io.sinkron.spring;
 
-import java.util.List;
-import java.util.ArrayList;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
+import org.jspecify.annotations.NullMarked;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.Pointcut;
 import org.springframework.aop.PointcutAdvisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
-import java.util.Set;
-import java.util.concurrent.CopyOnWriteArraySet;
-import org.jspecify.annotations.NullMarked;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.FactoryBean;
@@ -88,7 +88,9 @@ final class EarlyBeans implements BeanFactoryPostProcessor, SmartInitializingSin
         List<String> missing = new ArrayList<>();
         beans.getBeansOfType(PointcutAdvisor.class, false, false).forEach((name, advisor) -> {
             Pointcut where = advisor.getPointcut();
-            if (!present.contains(advisor) && where.getClassFilter().matches(type) && where.getMethodMatcher().matches(method, type)) {
+            if (!present.contains(advisor)
+                    && where.getClassFilter().matches(type)
+                    && where.getMethodMatcher().matches(method, type)) {
                 missing.add(name);
             }
         });

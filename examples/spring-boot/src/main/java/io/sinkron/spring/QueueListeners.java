@@ -2,20 +2,20 @@ package io.sinkron.spring;
 
 import io.sinkron.ServiceKind;
 import io.sinkron.queue.QueueConsumer;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.lang.reflect.Method;
-import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.FactoryBean;
@@ -55,8 +55,10 @@ final class QueueListeners implements BeanPostProcessor, SmartLifecycle, QueueLi
         for (AnnotatedMethod<QueueListener> method : methodsOf(bean)) {
             try {
                 List<String> missing = missingAdvisors.apply(method.method());
-                Assert.state(missing.isEmpty(), () -> "Spring has created its bean too early for the advice " + missing
-                        + ". Inject '" + beanName + "' with @Lazy into configurers and post-processors");
+                Assert.state(
+                        missing.isEmpty(),
+                        () -> "Spring has created its bean too early for the advice " + missing + ". Inject '"
+                                + beanName + "' with @Lazy into configurers and post-processors");
                 add(method, bean, beanName);
             } catch (RuntimeException unfit) {
                 LOG.warn("The listener {} gets no messages: {}", method.name(), unfit.getMessage());

@@ -215,7 +215,10 @@ final class RunOnceInterceptor implements MethodInterceptor {
                 return;
             }
             boolean isLast = attempt.getAsInt() == attempts.most();
-            boolean hasHandedOver = proceed(lock, isLast, "in attempt " + attempt.getAsInt() + " of " + attempts.most() + " for its tick " + tick);
+            boolean hasHandedOver = proceed(
+                    lock,
+                    isLast,
+                    "in attempt " + attempt.getAsInt() + " of " + attempts.most() + " for its tick " + tick);
             // An interrupted job may have finished, so its attempt counts.
             if (hasHandedOver || (outcome == Outcome.STOPPED && !isLast)) {
                 handOver(locks, lock, attempts, hasHandedOver ? attempt : OptionalInt.empty());
@@ -290,9 +293,7 @@ final class RunOnceInterceptor implements MethodInterceptor {
                 // The scheduler would log the exception as an error. A job around this one must not count as done.
                 thrown = CurrentLock.isPresent() ? failure : null;
                 return true;
-            } else if (isInterrupted
-                    && isClosing.getAsBoolean()
-                    && (failure == null || !isLast)) {
+            } else if (isInterrupted && isClosing.getAsBoolean() && (failure == null || !isLast)) {
                 stopped(!isLast, "the shutdown has interrupted it");
             } else if (failure != null) {
                 outcome = Outcome.FAILED;

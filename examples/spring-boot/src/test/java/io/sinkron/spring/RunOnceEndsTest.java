@@ -190,7 +190,12 @@ class RunOnceEndsTest {
         };
         try (Sinkron node = Sinkron.inMemory();
                 var app = Apps.start(
-                        node, Jobs.class, ThreadPoolTaskScheduler.class, LifecycleAutoConfiguration.class, patience, attempts);
+                        node,
+                        Jobs.class,
+                        ThreadPoolTaskScheduler.class,
+                        LifecycleAutoConfiguration.class,
+                        patience,
+                        attempts);
                 var successor = Apps.start(node, Jobs.class, attempts)) {
             Runnable work = isInterrupted ? untilInterrupt : this::workUntilTold;
             closeDuring(app, () -> app.getBean(Jobs.class).invoices(work));

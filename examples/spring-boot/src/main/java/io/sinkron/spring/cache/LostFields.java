@@ -73,9 +73,13 @@ final class LostFields {
         Object value = part.value();
         Collection<?> elements = elements(value);
         if (elements != null) {
-            Iterator<?> copied = value instanceof List && part.copy() instanceof List<?> list && list.size() == elements.size()
-                    ? list.iterator() : Collections.emptyIterator();
-            elements.stream().limit(MAX_OBJECTS).forEachOrdered(element -> add(element, copied.hasNext() ? copied.next() : null, part.isInField()));
+            Iterator<?> copied =
+                    value instanceof List && part.copy() instanceof List<?> list && list.size() == elements.size()
+                            ? list.iterator()
+                            : Collections.emptyIterator();
+            elements.stream()
+                    .limit(MAX_OBJECTS)
+                    .forEachOrdered(element -> add(element, copied.hasNext() ? copied.next() : null, part.isInField()));
             return Optional.empty();
         } else if (ValueFields.of(value.getClass()).isEmpty()) {
             return Optional.empty();

@@ -118,7 +118,10 @@ class LoadPromisesTest {
                 running.decrementAndGet();
             }
         };
-        return keys(count).stream().map(name -> open(0, CacheConfig.builder(name).refreshAfter(SECOND).loader(loader))).toList();
+        return keys(count).stream()
+                .map(name ->
+                        open(0, CacheConfig.builder(name).refreshAfter(SECOND).loader(loader)))
+                .toList();
     }
 
     @Test
@@ -158,9 +161,10 @@ class LoadPromisesTest {
     @Test
     void aSocketsTimeoutIsSharedAlthoughItsCatchBlockSetsTheFlag() {
         readersBehind(key -> {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException(new SocketTimeoutException());
-        }).forEach(reader -> assertThrows(LoadFailedException.class, () -> cluster.await(reader)));
+                    Thread.currentThread().interrupt();
+                    throw new IllegalStateException(new SocketTimeoutException());
+                })
+                .forEach(reader -> assertThrows(LoadFailedException.class, () -> cluster.await(reader)));
     }
 
     private List<Finding> warnings(int host) {
