@@ -284,7 +284,7 @@ public final class Sinkron implements AutoCloseable {
      * Waits until this node can serve.
      *
      * @param longest how long to wait
-     * @throws UnavailableException if it can't by then; the message says what the node still waits for. Not retryable if the node has stopped: the message and {@link #whenStopped} have the reason, such as a client's wrong cluster name
+     * @throws UnavailableException if it can't by then; the message says what the node still waits for. Not retryable if the node has stopped: the message and {@link #whenStopped} have the reason. In both cases it tells a client of a wrong cluster name
      * @throws CancelledException if the thread is interrupted; its interrupt flag stays set
      */
     public void awaitReady(Duration longest) {

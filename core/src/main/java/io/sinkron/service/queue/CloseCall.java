@@ -34,16 +34,28 @@ final class CloseCall {
      */
     private volatile Set<Thread> skipped = Set.of(Thread.currentThread());
 
-    private CloseCall() {}
+    private final boolean isOfNode;
+
+    private CloseCall(boolean isOfNode) {
+        this.isOfNode = isOfNode;
+    }
 
     /** Notes the consumer whose handlers the calling thread runs; null for none. */
     static void threadWorksFor(@Nullable Signal consumer) {
         CONSUMER_OF_THREAD.set(consumer);
     }
 
-    /** Runs code that waits for the handlers of these consumers. */
-    static void run(List<Signal> consumers, Consumer<CloseCall> waiting) {
-        CloseCall call = new CloseCall();
+    /** Runs code that waits for the handlers of one consumer. */
+    static void ofConsumer(Signal consumer, Consumer<CloseCall> waiting) {
+        run(new CloseCall(false), List.of(consumer), waiting);
+    }
+
+    /** Runs code that waits for the handlers of a node's consumers. */
+    static void ofNode(List<Signal> consumers, Consumer<CloseCall> waiting) {
+        run(new CloseCall(true), consumers, waiting);
+    }
+
+    private static void run(CloseCall call, List<Signal> consumers, Consumer<CloseCall> waiting) {
         Signal own = CONSUMER_OF_THREAD.get();
         try {
             if (own != null) {
@@ -64,13 +76,20 @@ final class CloseCall {
     private static synchronized List<Signal> add(Wait added) {
         WAITS.add(added);
         List<Wait> circle = inCircleWith(added);
+        // A handler that closes only a consumer still needs the node afterwards, so it is the one to give way.
+        Set<Thread> all = skippedBy(circle);
+        Set<Thread> ofNodes = skippedBy(circle.stream().filter(wait -> wait.call().isOfNode).toList());
+        circle.forEach(wait -> wait.call().skipped = wait.call().isOfNode ? ofNodes : all);
+        return circle.stream().map(Wait::from).distinct().toList();
+    }
+
+    private static Set<Thread> skippedBy(List<Wait> circle) {
         // The calls of an earlier circle share one set, which is copied once.
         Set<Set<Thread>> earlier = Collections.newSetFromMap(new IdentityHashMap<>());
         circle.forEach(wait -> earlier.add(wait.call().skipped));
         Set<Thread> all = new HashSet<>();
         earlier.forEach(all::addAll);
-        circle.forEach(wait -> wait.call().skipped = all);
-        return circle.stream().map(Wait::from).distinct().toList();
+        return all;
     }
 
     /** Returns the waits that both hold up this one and are held up by it, directly or through others. */

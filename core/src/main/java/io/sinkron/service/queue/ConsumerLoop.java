@@ -540,7 +540,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
     public void close() {
         long end = platform.nanos() + options.closeTimeout().toNanos();
         stop();
-        CloseCall.run(List.of(progress), call -> {
+        CloseCall.ofConsumer(progress, call -> {
             finishHandlers(call, end);
             long now = platform.nanos();
             awaitThreads(call, now + RunningHandlers.STOP_NANOS);

@@ -172,7 +172,7 @@ public final class QueueConsumers {
         }
         all.forEach(ConsumerLoop::stop);
         all.sort(Comparator.comparing(ConsumerLoop::closeTimeout));
-        CloseCall.run(signals(all), call -> finish(call, all, began, longest));
+        CloseCall.ofNode(signals(all), call -> finish(call, all, began, longest));
         // Only handlers that close, or ignore their interrupt, are left. A later call doesn't wait for them again.
         all.forEach(this::ended);
     }
@@ -192,7 +192,7 @@ public final class QueueConsumers {
 
     /** Waits for the stop of the node that another thread has begun. The caller counts as closing all subscriptions. */
     public void awaitStop(CompletableFuture<?> stop) {
-        CloseCall.run(signals(all()), call -> calls.platform().awaitUninterruptibly(stop, Platform.FOREVER));
+        CloseCall.ofNode(signals(all()), call -> calls.platform().awaitUninterruptibly(stop, Platform.FOREVER));
     }
 
     private static List<Signal> signals(List<ConsumerLoop<?>> consumers) {

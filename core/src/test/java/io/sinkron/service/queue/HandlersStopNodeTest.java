@@ -7,6 +7,11 @@ import io.sinkron.queue.MessageHandler;
 import io.sinkron.queue.MessageQueue;
 import java.time.Duration;
 import java.util.List;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import io.sinkron.queue.QueueConsumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
 import org.junit.jupiter.api.Tag;
@@ -19,6 +24,33 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(30)
 class HandlersStopNodeTest {
     private static final Duration LONG = Duration.ofMinutes(5);
+
+    @Test
+    void theNodeWaitsForAHandlerThatClosesOnlyItsConsumer() throws Exception {
+        Sinkron node = Sinkron.inMemory();
+        CyclicBarrier together = new CyclicBarrier(2);
+        CompletableFuture<QueueConsumer> consumer = new CompletableFuture<>();
+        AtomicBoolean hasReported = new AtomicBoolean();
+        MessageHandler<String> handler = message -> {
+            if (together.await() == 0) {
+                node.close();
+            } else {
+                consumer.get().close();
+                Thread.sleep(300);
+                node.queue("reports", Codec.utf8()).send("stopped");
+                hasReported.set(true);
+            }
+        };
+        try {
+            MessageQueue<String> queue = node.queue("a", Codec.utf8());
+            List.of("one", "two").forEach(queue::send);
+            consumer.complete(queue.subscribe(handler, ConsumerOptions.defaults().concurrency(2).closeTimeout(LONG)));
+            node.whenStopped().toCompletableFuture().get();
+            assertTrue(hasReported.get());
+        } finally {
+            node.halt();
+        }
+    }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
