@@ -238,25 +238,26 @@ end
 
 -- Returns a cursor for each priority that a group has: the start of its entries in MEMBERS, and the sequence of the next one, NEVER at the end.
 local function cursorsOf(group)
-  local prefix, cursors = prefixOf(group), {}
+  local prefix, versions, cursors = prefixOf(group), startingWith(MEMBERS, versionsOf(group)), {}
   local member = startingWith(MEMBERS, prefix, 'LIMIT', 0, 1)[1]
   while member do
     local start = sub(member, 1, -13)
-    cursors[#cursors + 1] = { start = start, sequence = tonumber(sub(member, -12), 16) }
+    cursors[#cursors + 1] = { start = start, versions = versions, sequence = tonumber(sub(member, -12), 16) }
     member = call('ZRANGEBYLEX', MEMBERS, '(' .. start .. '\255', '[' .. prefix .. '\255', 'LIMIT', 0, 1)[1]
   end
   return cursors
 end
 
--- Moves a cursor to its next message that may be ready. A group may have very many delayed ones, so it skips those before the first turn in HELD. That
--- misses none: only a cursor's first message can be in READY, or have a turn above its sequence.
+-- Moves a cursor to its next message that may be ready. A group may have very many delayed ones, so it skips to the next turn in HELD. That misses none:
+-- only a cursor's first message can be in READY or have a turn above its sequence, and only a version can have a turn below it.
 local function advance(cursor)
-  if not cursor.firstHeld then
-    local base = tonumber(sub(cursor.start, -1)) * PLACE
-    local held = call('ZRANGEBYSCORE', HELD, text(base), '(' .. text(base + PLACE), 'WITHSCORES', 'LIMIT', 0, 1)[2]
-    cursor.firstHeld = held and tonumber(held) - base or NEVER
+  local base = tonumber(sub(cursor.start, -1)) * PLACE
+  local held = call('ZRANGEBYSCORE', HELD, '(' .. text(base + cursor.sequence), '(' .. text(base + PLACE), 'WITHSCORES', 'LIMIT', 0, 1)[2]
+  local from = held and tonumber(held) - base or NEVER
+  for _, version in ipairs(cursor.versions) do
+    local sequence = tonumber(sub(version, -12), 16)
+    from = sequence > cursor.sequence and min(from, sequence) or from
   end
-  local from = max(cursor.sequence + 1, cursor.firstHeld)
   local member = from < NEVER
     and call('ZRANGEBYLEX', MEMBERS, '[' .. cursor.start .. format('%012x', from), '[' .. cursor.start .. '\255', 'LIMIT', 0, 1)[1]
   cursor.sequence = member and tonumber(sub(member, -12), 16) or NEVER
