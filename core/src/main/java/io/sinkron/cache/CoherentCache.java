@@ -83,7 +83,8 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      *
      * <p>An interrupt of that thread fails this call alone, and a waiting reader calls its own loader. A loader that throws
      * or returns null counts as interrupted if the thread's interrupt flag is set, or an {@link InterruptedException} is
-     * among the causes. All readers share any other failure, also a socket's timeout and the {@code loadTimeout}.
+     * among the causes. All readers share any other failure. They share a timeout or a refused connection even if the
+     * flag is set.
      *
      * @param loader may block; it is interrupted after {@link CacheConfig#loadTimeout}
      * @param key encodes to 1 to 512 bytes

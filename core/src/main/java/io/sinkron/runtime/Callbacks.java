@@ -5,7 +5,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
@@ -42,7 +41,7 @@ public final class Callbacks implements Executor {
     private final Executor urgent;
 
     private final SharedThreads shared;
-    private final AtomicInteger spareQueries = new AtomicInteger();
+    private final SpareTurns turns;
     private final Runnable atBound;
     private final Executor handover;
     private final ConcurrentLinkedQueue<Piece> handed = new ConcurrentLinkedQueue<>();
@@ -63,6 +62,7 @@ public final class Callbacks implements Executor {
         this.name = name;
         this.executor = executor;
         this.shared = shared;
+        this.turns = new SpareTurns(MAX_SPARE_THREADS, platform.nanos());
         this.spare = platform.pool(name + "-spare", MAX_SPARE_THREADS, Integer.MAX_VALUE);
         this.urgent = platform.pool(name + "-urgent", MAX_SPARE_THREADS, Integer.MAX_VALUE);
         this.handover = mayBlock(executor) ? platform.pool(name + "-handover", 1, MAX_HANDOVERS) : null;
@@ -74,6 +74,7 @@ public final class Callbacks implements Executor {
         this.platform = whole.platform;
         this.name = whole.name + " (" + part + ")";
         this.shared = whole.shared;
+        this.turns = whole.turns;
         this.executor = usesExecutor ? whole.executor : shared.ordinary(part);
         this.spare = shared.fixed("spare for " + part, MAX_SPARE_THREADS);
         this.urgent = whole.urgent;
@@ -149,42 +150,33 @@ public final class Callbacks implements Executor {
      * @param beginBy the time of {@link Platform#nanos} by which it must begin
      */
     public void run(Runnable code, long beginBy) {
-        run(new Piece(code, beginBy, 0, spare));
+        run(new Piece(code, beginBy, 0, true, spare));
     }
 
     /**
-     * Runs a task that calls the application's database. Caches often share one, so such tasks of all shares take turns
-     * at {@link #MAX_SPARE_THREADS} spare threads. A task gets one beyond these only when it has waited in vain.
-     *
-     * @param beginBy the time by which it begins if no other share occupies those threads
-     * @param turnNanos how much longer it may wait for its turn; positive
+     * Runs a task that calls the application's database for a waiting caller. While other shares occupy the
+     * {@linkplain SpareTurns spare threads}, it waits up to twice as long for one.
      */
-    public void runQuery(Runnable code, long beginBy, long turnNanos) {
-        run(new Piece(code, beginBy, turnNanos, this::queryOnSpareThread));
+    public void runQuery(Runnable code, long beginBy) {
+        run(new Piece(code, beginBy, Math.max(0, beginBy - platform.nanos()), true, this::queryOnSpareThread));
+    }
+
+    /** As {@link #runQuery}, for a task that no caller waits for. It may wait for its turn so much longer. */
+    public void runBackgroundQuery(Runnable code, long beginBy, long turnNanos) {
+        run(new Piece(code, beginBy, turnNanos, false, this::queryOnSpareThread));
     }
 
     private void queryOnSpareThread(Runnable query) {
-        spareQueries.incrementAndGet();
-        shared.spareQueries.incrementAndGet();
+        turns.add(name, platform.nanos());
         spare.execute(() -> {
             query.run();
-            shared.spareQueries.decrementAndGet();
-            spareQueries.decrementAndGet();
+            turns.remove(name, platform.nanos());
         });
-    }
-
-    /** Other caches may occupy an executor of the application, so a few spare threads stand in for it at once. */
-    private boolean hasTurn() {
-        int own = spareQueries.get();
-        int all = shared.spareQueries.get();
-        return all < MAX_SPARE_THREADS
-                || all <= own
-                || (hasExecutorOfApplication() && own < platform.callbackThreads());
     }
 
     /** Runs a task that tells the application of a loss. It begins within 20 ms, however busy the executor is. */
     public void runAtOnce(Runnable code) {
-        run(new Piece(code, platform.nanos(), 0, urgent));
+        run(new Piece(code, platform.nanos(), 0, true, urgent));
     }
 
     /** Runs a task on a thread that does nothing else, so it waits behind nothing. The caller bounds such tasks. */
@@ -270,7 +262,7 @@ public final class Callbacks implements Executor {
         long soon = platform.nanos() + CHECK_NANOS;
         handed.removeIf(piece -> {
             long lateNanos = soon - piece.beginBy;
-            if (lateNanos >= piece.turnNanos || (lateNanos >= 0 && hasTurn())) {
+            if (lateNanos >= piece.turnNanos || (lateNanos >= 0 && turns.hasTurn(name, piece.isAwaited, soon))) {
                 onSpareThread(piece, "is busy");
             }
             return piece.hasBegun();
@@ -286,10 +278,12 @@ public final class Callbacks implements Executor {
         private final AtomicReference<Runnable> code;
         private final long beginBy;
         private final long turnNanos;
+        private final boolean isAwaited;
         private final Executor substitute;
         private volatile Thread hander;
 
-        Piece(Runnable code, long beginBy, long turnNanos, Executor substitute) {
+        Piece(Runnable code, long beginBy, long turnNanos, boolean isAwaited, Executor substitute) {
+            this.isAwaited = isAwaited;
             this.turnNanos = turnNanos;
             this.substitute = substitute;
             this.code = new AtomicReference<>(code);

@@ -3,7 +3,6 @@ package io.sinkron.runtime;
 import java.lang.ref.WeakReference;
 import java.util.Map;
 import java.util.WeakHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -12,9 +11,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class SharedThreads {
-    /** The {@linkplain Callbacks#runQuery queries} of all shares that were given to spare threads, and have not ended. */
-    final AtomicInteger spareQueries = new AtomicInteger();
-
     private final Platform platform;
     private final Platform.Pool threads;
 

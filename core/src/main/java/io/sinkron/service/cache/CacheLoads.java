@@ -265,7 +265,7 @@ final class CacheLoads<K, V> {
             AtomicBoolean wasInterrupted = new AtomicBoolean();
             return TimedRun.on(
                             parts.threads().loads,
-                            caller == null ? TimedRun.asQuery(parts.threads().loads) : caller::run,
+                            caller == null ? parts.threads().loads::runQuery : caller::run,
                             () -> loaded(wasInterrupted),
                             parts.config().loadTimeout())
                     .handle((loaded, error) -> {

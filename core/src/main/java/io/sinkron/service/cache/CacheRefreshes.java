@@ -118,7 +118,7 @@ final class CacheRefreshes<K, V> {
         // No reader waits, so a refresh waits for its turn as long as it can.
         return TimedRun.on(
                         loads,
-                        (code, beginBy) -> loads.runQuery(code, beginBy, longest.toNanos()),
+                        (code, beginBy) -> loads.runBackgroundQuery(code, beginBy, longest.toNanos()),
                         () -> load(key),
                         longest)
                 .whenComplete((loaded, error) -> {

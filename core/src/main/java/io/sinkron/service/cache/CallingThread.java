@@ -3,7 +3,8 @@ package io.sinkron.service.cache;
 import io.sinkron.runtime.Callbacks;
 import io.sinkron.runtime.Platform;
 import io.sinkron.runtime.Signal;
-import java.net.SocketTimeoutException;
+import java.net.ConnectException;
+import java.util.function.Predicate;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
@@ -55,14 +56,19 @@ final class CallingThread {
     boolean wasInterrupted(@Nullable Throwable thrown) {
         // One catch block often takes both an IOException and an InterruptedException, and sets the flag for either.
         return thread.equals(Thread.currentThread())
-                && (hasCause(thrown, InterruptedException.class)
-                        || (thread.isInterrupted() && !hasCause(thrown, SocketTimeoutException.class)));
+                && (hasCause(thrown, InterruptedException.class::isInstance)
+                        || (thread.isInterrupted() && !hasCause(thrown, CallingThread::isOfStore)));
     }
 
-    private static boolean hasCause(@Nullable Throwable thrown, Class<?> type) {
+    /** The timeouts of sockets, HTTP, JDBC and futures have no common type, and core doesn't read their modules. */
+    private static boolean isOfStore(Throwable cause) {
+        return cause instanceof ConnectException || cause.getClass().getName().endsWith("TimeoutException");
+    }
+
+    private static boolean hasCause(@Nullable Throwable thrown, Predicate<Throwable> test) {
         Throwable cause = thrown;
         for (int i = 0; cause != null && i < MAX_CAUSES; i++) {
-            if (type.isInstance(cause)) {
+            if (test.test(cause)) {
                 return true;
             }
             cause = cause.getCause();

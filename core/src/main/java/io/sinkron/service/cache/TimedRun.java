@@ -46,13 +46,7 @@ final class TimedRun<T> implements Runnable {
 
     /** Fails with what the code throws, or with {@link TimeoutException}. The time counts from now on, though the executor may be busy. */
     static <T> CompletableFuture<T> on(Callbacks callbacks, Callable<T> code, Duration longest) {
-        return on(callbacks, asQuery(callbacks), code, longest);
-    }
-
-    /** Returns threads for code that a caller waits for. Behind other caches it waits three times as long at most. */
-    static ObjLongConsumer<Runnable> asQuery(Callbacks callbacks) {
-        return (code, beginBy) -> callbacks.runQuery(
-                code, beginBy, Math.max(1, 2 * (beginBy - callbacks.platform().nanos())));
+        return on(callbacks, callbacks::runQuery, code, longest);
     }
 
     /**

@@ -18,6 +18,8 @@ import io.sinkron.cache.LoadFailedException;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.http.HttpTimeoutException;
 import java.net.SocketTimeoutException;
 import java.nio.channels.ClosedByInterruptException;
 import java.time.Duration;
@@ -155,14 +157,15 @@ class LoadPromisesTest {
         var healthy = open(0, config().loader(taking(0, Duration.ofMillis(200), "row")));
         var unused = cluster.begin(0, () -> hung.getAll(keys(100)));
         cluster.pass(SECOND.multipliedBy(2));
-        assertEquals(Map.of(), cluster.call(0, () -> healthy.getAll(keys(400)).failures()));
+        assertEquals(Map.of(), cluster.call(0, () -> healthy.getAll(keys(1_000)).failures()));
     }
 
-    @Test
-    void aSocketsTimeoutIsSharedAlthoughItsCatchBlockSetsTheFlag() {
+    @ParameterizedTest
+    @ValueSource(classes = {SocketTimeoutException.class, HttpTimeoutException.class, ConnectException.class})
+    void aSocketsTimeoutIsSharedAlthoughItsCatchBlockSetsTheFlag(Class<? extends IOException> type) {
         readersBehind(key -> {
                     Thread.currentThread().interrupt();
-                    throw new IllegalStateException(new SocketTimeoutException());
+                    throw new IllegalStateException(type.getConstructor(String.class).newInstance("no answer"));
                 })
                 .forEach(reader -> assertThrows(LoadFailedException.class, () -> cluster.await(reader)));
     }
