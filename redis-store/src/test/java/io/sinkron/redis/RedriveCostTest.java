@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
+import io.sinkron.queue.MessageState;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
@@ -19,7 +20,9 @@ import org.junit.jupiter.api.Test;
 /** A script blocks all of Redis, so a redrive's commands must follow the messages that it moves. */
 class RedriveCostTest {
     private static List<NewMessage> messages(int count, String group, int priority, long delayMillis) {
-        return Collections.nCopies(count, new NewMessage(Bytes.EMPTY, Map.of(), priority, delayMillis, 0, Optional.empty(), Optional.of(group)));
+        return Collections.nCopies(
+                count,
+                new NewMessage(Bytes.EMPTY, Map.of(), priority, delayMillis, 0, Optional.empty(), Optional.of(group)));
     }
 
     @Test
@@ -33,12 +36,16 @@ class RedriveCostTest {
             all.addAll(messages(5, "account", 9, 0));
             QueueOp send = new QueueOp.Enqueue(all, Optional.empty(), Bytes.utf8("0123456789abcdef"));
             await(store.execute("q", 1, List.of(new QueueOp.Claim(), send)));
+            // The next call completes the indexes of a large send.
+            await(store.execute("q", 1, List.of(new QueueOp.Peek(MessageState.READY, 1))));
             redis.command("CONFIG", "RESETSTAT");
 
-            QueueAnswer moved = await(store.execute("q", 1, List.of(new QueueOp.Redrive("target", 0)))).get(0);
+            QueueAnswer moved = await(store.execute("q", 1, List.of(new QueueOp.Redrive("target", 0))))
+                    .get(0);
             assertEquals(7, ((QueueAnswer.Redriven) moved).count());
-            String commands = redis.command("INFO", "stats").replaceAll("(?s).*total_commands_processed:(\\d+).*", "$1");
-            assertTrue(Long.parseLong(commands) < 500, commands);
+            String commands =
+                    redis.command("INFO", "stats").replaceAll("(?s).*total_commands_processed:(\\d+).*", "$1");
+            assertTrue(Long.parseLong(commands) < 500, () -> redis.command("INFO", "commandstats"));
         }
     }
 }

@@ -4,10 +4,10 @@ import io.sinkron.runtime.Callbacks;
 import io.sinkron.runtime.Platform;
 import io.sinkron.runtime.Signal;
 import java.net.ConnectException;
-import java.util.function.Predicate;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 

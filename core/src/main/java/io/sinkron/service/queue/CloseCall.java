@@ -78,7 +78,8 @@ final class CloseCall {
         List<Wait> circle = inCircleWith(added);
         // A handler that closes only a consumer still needs the node afterwards, so it is the one to give way.
         Set<Thread> all = skippedBy(circle);
-        Set<Thread> ofNodes = skippedBy(circle.stream().filter(wait -> wait.call().isOfNode).toList());
+        Set<Thread> ofNodes =
+                skippedBy(circle.stream().filter(wait -> wait.call().isOfNode).toList());
         circle.forEach(wait -> wait.call().skipped = wait.call().isOfNode ? ofNodes : all);
         return circle.stream().map(Wait::from).distinct().toList();
     }

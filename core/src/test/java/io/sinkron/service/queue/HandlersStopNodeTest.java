@@ -1,20 +1,21 @@
 package io.sinkron.service.queue;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.MessageHandler;
 import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.QueueConsumer;
 import java.time.Duration;
 import java.util.List;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import io.sinkron.queue.QueueConsumer;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Test;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -44,7 +45,8 @@ class HandlersStopNodeTest {
         try {
             MessageQueue<String> queue = node.queue("a", Codec.utf8());
             List.of("one", "two").forEach(queue::send);
-            consumer.complete(queue.subscribe(handler, ConsumerOptions.defaults().concurrency(2).closeTimeout(LONG)));
+            consumer.complete(queue.subscribe(
+                    handler, ConsumerOptions.defaults().concurrency(2).closeTimeout(LONG)));
             node.whenStopped().toCompletableFuture().get();
             assertTrue(hasReported.get());
         } finally {

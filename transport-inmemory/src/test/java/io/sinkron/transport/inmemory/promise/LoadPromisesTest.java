@@ -19,8 +19,8 @@ import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.http.HttpTimeoutException;
 import java.net.SocketTimeoutException;
+import java.net.http.HttpTimeoutException;
 import java.nio.channels.ClosedByInterruptException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -165,7 +165,8 @@ class LoadPromisesTest {
     void aSocketsTimeoutIsSharedAlthoughItsCatchBlockSetsTheFlag(Class<? extends IOException> type) {
         readersBehind(key -> {
                     Thread.currentThread().interrupt();
-                    throw new IllegalStateException(type.getConstructor(String.class).newInstance("no answer"));
+                    throw new IllegalStateException(
+                            type.getConstructor(String.class).newInstance("no answer"));
                 })
                 .forEach(reader -> assertThrows(LoadFailedException.class, () -> cluster.await(reader)));
     }
