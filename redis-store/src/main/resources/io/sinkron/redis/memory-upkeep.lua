@@ -5,6 +5,7 @@
 -- lowest and highest version of the waiting keys.
 local MOST_AT_ONCE = 500
 local NEARLY_FULL = 7 / 8
+local SAMPLE_STEP = 64
 
 local all = redis.call('HMGET', KEYS[2], 'fence', 'floor', 'order', 'scan', 'horizon', 'horizonEpoch', 'markVersion', 'scanServer')
 if not all[1] then
@@ -116,7 +117,12 @@ local function setSomeNotedExpiries()
   local size = MOST_AT_ONCE / 2
   local first = time[2] % math.max(1, math.ceil(redis.call('ZCARD', WAITING) / size)) * size
   local waiting = redis.call('ZRANGE', WAITING, text(first), text(first + size - 1), 'WITHSCORES')
-  for i = 1, #waiting, 2 do
+  -- Most stores have no such key, so a sample decides whether the page is read.
+  local hasAny = false
+  for i = 1 + 2 * (nowMillis % math.max(1, math.min(SAMPLE_STEP, #waiting / 2))), #waiting, 2 * SAMPLE_STEP do
+    hasAny = hasAny or redis.call('HGET', PREFIX .. waiting[i], 'ends')
+  end
+  for i = 1, hasAny and #waiting or 0, 2 do
     setNotedExpiry(waiting[i], waiting[i + 1])
   end
 end

@@ -141,6 +141,18 @@ class WaitingVersionsTest {
         assertEquals(-1, ttl(), "a value without an end stays");
     }
 
+    @Test
+    void withoutKeysOfReleaseFourAFullRedisReadsOnlyASample() throws Exception {
+        for (int i = 1; i <= 250; i++) {
+            await(put(Bytes.utf8("page-" + i), expiring(i)));
+        }
+        redis.command("CONFIG", "SET", "maxmemory", "1");
+        redis.command("CONFIG", "RESETSTAT");
+        confirm(0);
+        String commands = redis.command("INFO", "stats").replaceAll("(?s).*total_commands_processed:(\\d+).*", "$1");
+        assertTrue(Long.parseLong(commands) < 100, commands);
+    }
+
     private void rewriteAsReleaseFour() {
         String end = Long.toString(System.currentTimeMillis() + HOUR);
         assertEquals(":0\r\n", redis.command("EVAL", AS_RELEASE_FOUR, "0", end));
