@@ -112,6 +112,11 @@ public final class StatusFindings {
         }
         List<Finding> findings = new ArrayList<>(0);
         for (Finding finding : client.storeFindings()) {
+            if (FindingCode.DISK_HANGS.matches(finding)) {
+                // Members add the locks for the sake of older clients.
+                findings.add(finding.withServices(EnumSet.of(ServiceKind.QUEUES, ServiceKind.CACHES)));
+                continue;
+            }
             // A member of release 0.2.0 doesn't say which services fail.
             boolean isOfBoth = FindingCode.STORE_UNAVAILABLE.matches(finding)
                     && finding.services().size() > 1;

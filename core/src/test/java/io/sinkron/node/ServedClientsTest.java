@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
+import io.sinkron.ServiceKind;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.Setting;
 import io.sinkron.machine.client.ClientIds;
@@ -104,6 +106,14 @@ class ServedClientsTest {
         assertEquals(
                 group.status(follower).appliedIndex(),
                 received(Status.class).get(0).appliedIndex());
+    }
+
+    /** A client of release 0.4.0 would otherwise wait for a lock before each load of a Spring cache. */
+    @Test
+    void aHungDiskIsToldWithTheLocksAmongItsServices() {
+        group.members.step(follower, new Input.StoreTroubles(List.of(FindingCode.DISK_HANGS.finding("n1", "hangs"))));
+        group.members.settle();
+        assertTrue(received(Status.class).get(0).storeFindings().get(0).stops(ServiceKind.LOCKS));
     }
 
     @Test

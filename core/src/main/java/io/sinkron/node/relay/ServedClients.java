@@ -2,8 +2,10 @@ package io.sinkron.node.relay;
 
 import io.sinkron.Answer;
 import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
+import io.sinkron.ServiceKind;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.common.FeatureLevel;
@@ -21,6 +23,7 @@ import io.sinkron.node.log.Reads;
 import io.sinkron.spi.Message;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -101,7 +104,12 @@ public final class ServedClients implements Outputs.Clients {
 
     /** Sets the findings about the member's stores. Critical ones make its clients not ready, too. */
     public void storesHave(List<Finding> findings) {
-        storeFindings = findings;
+        // A client of release 0.4.0 heeds a hung disk in its lock calls only if the finding names the locks.
+        storeFindings = findings.stream()
+                .map(found -> FindingCode.DISK_HANGS.matches(found)
+                        ? found.withServices(EnumSet.allOf(ServiceKind.class))
+                        : found)
+                .toList();
     }
 
     public void connected(Input.Connected opened, long now) {
