@@ -30,6 +30,7 @@ public final class Callbacks implements Executor {
 
     private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long HUNG_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long WARN_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long DEFAULT_BEGIN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -42,6 +43,7 @@ public final class Callbacks implements Executor {
 
     private final SharedThreads shared;
     private final SpareTurns turns;
+    private final SpareTurns backgroundTurns;
     private final Runnable atBound;
     private final Executor handover;
     private final ConcurrentLinkedQueue<Piece> handed = new ConcurrentLinkedQueue<>();
@@ -62,7 +64,8 @@ public final class Callbacks implements Executor {
         this.name = name;
         this.executor = executor;
         this.shared = shared;
-        this.turns = new SpareTurns(MAX_SPARE_THREADS, platform.nanos());
+        this.turns = new SpareTurns(MAX_SPARE_THREADS, HUNG_NANOS, platform.nanos());
+        this.backgroundTurns = new SpareTurns(MAX_SPARE_THREADS, Platform.FOREVER, platform.nanos());
         this.spare = platform.pool(name + "-spare", MAX_SPARE_THREADS, Integer.MAX_VALUE);
         this.urgent = platform.pool(name + "-urgent", MAX_SPARE_THREADS, Integer.MAX_VALUE);
         this.handover = mayBlock(executor) ? platform.pool(name + "-handover", 1, MAX_HANDOVERS) : null;
@@ -75,6 +78,7 @@ public final class Callbacks implements Executor {
         this.name = whole.name + " (" + part + ")";
         this.shared = whole.shared;
         this.turns = whole.turns;
+        this.backgroundTurns = whole.backgroundTurns;
         this.executor = usesExecutor ? whole.executor : shared.ordinary(part);
         this.spare = shared.fixed("spare for " + part, MAX_SPARE_THREADS);
         this.urgent = whole.urgent;
@@ -150,7 +154,7 @@ public final class Callbacks implements Executor {
      * @param beginBy the time of {@link Platform#nanos} by which it must begin
      */
     public void run(Runnable code, long beginBy) {
-        run(new Piece(code, beginBy, 0, true, spare));
+        run(new Piece(code, beginBy, 0, turns, spare));
     }
 
     /**
@@ -158,25 +162,27 @@ public final class Callbacks implements Executor {
      * {@linkplain SpareTurns spare threads}, it waits up to twice as long for one.
      */
     public void runQuery(Runnable code, long beginBy) {
-        run(new Piece(code, beginBy, Math.max(0, beginBy - platform.nanos()), true, this::queryOnSpareThread));
+        run(new Piece(code, beginBy, Math.max(0, beginBy - platform.nanos()), turns, spareWith(turns)));
     }
 
-    /** As {@link #runQuery}, for a task that no caller waits for. It may wait for its turn so much longer. */
+    /** As {@link #runQuery}, for a task that no caller waits for. It waits so much longer, but only behind its like. */
     public void runBackgroundQuery(Runnable code, long beginBy, long turnNanos) {
-        run(new Piece(code, beginBy, turnNanos, false, this::queryOnSpareThread));
+        run(new Piece(code, beginBy, turnNanos, backgroundTurns, spareWith(backgroundTurns)));
     }
 
-    private void queryOnSpareThread(Runnable query) {
-        turns.add(name, platform.nanos());
-        spare.execute(() -> {
-            query.run();
-            turns.remove(name, platform.nanos());
-        });
+    private Executor spareWith(SpareTurns counted) {
+        return query -> {
+            counted.add(name, platform.nanos());
+            spare.execute(() -> {
+                query.run();
+                counted.remove(name, platform.nanos());
+            });
+        };
     }
 
     /** Runs a task that tells the application of a loss. It begins within 20 ms, however busy the executor is. */
     public void runAtOnce(Runnable code) {
-        run(new Piece(code, platform.nanos(), 0, true, urgent));
+        run(new Piece(code, platform.nanos(), 0, turns, urgent));
     }
 
     /** Runs a task on a thread that does nothing else, so it waits behind nothing. The caller bounds such tasks. */
@@ -262,7 +268,7 @@ public final class Callbacks implements Executor {
         long soon = platform.nanos() + CHECK_NANOS;
         handed.removeIf(piece -> {
             long lateNanos = soon - piece.beginBy;
-            if (lateNanos >= piece.turnNanos || (lateNanos >= 0 && turns.hasTurn(name, piece.isAwaited, soon))) {
+            if (lateNanos >= piece.turnNanos || (lateNanos >= 0 && piece.turns.hasTurn(name, soon))) {
                 onSpareThread(piece, "is busy");
             }
             return piece.hasBegun();
@@ -278,12 +284,12 @@ public final class Callbacks implements Executor {
         private final AtomicReference<Runnable> code;
         private final long beginBy;
         private final long turnNanos;
-        private final boolean isAwaited;
+        private final SpareTurns turns;
         private final Executor substitute;
         private volatile Thread hander;
 
-        Piece(Runnable code, long beginBy, long turnNanos, boolean isAwaited, Executor substitute) {
-            this.isAwaited = isAwaited;
+        Piece(Runnable code, long beginBy, long turnNanos, SpareTurns turns, Executor substitute) {
+            this.turns = turns;
             this.turnNanos = turnNanos;
             this.substitute = substitute;
             this.code = new AtomicReference<>(code);

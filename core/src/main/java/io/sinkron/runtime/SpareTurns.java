@@ -6,24 +6,24 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Counts the loads and writers that the caches of one executor have given to spare threads. Such caches often share a
+ * Counts the queries that the caches of one executor have given to spare threads. Such caches often share a
  * database, which a burst in several of them must not flood. Thread-safe.
  */
 @NullMarked
 final class SpareTurns {
-    /** A share that has ended no query for so long hangs, and no caller waits for its places. */
-    private static final long HUNG_NANOS = TimeUnit.SECONDS.toNanos(1);
-
     /** A share that waits for a turn asks more often than this. */
     private static final long ASKING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final int places;
+    private final long hungNanos;
     private final Map<String, Queries> byShare = new HashMap<>();
     private long contestedUntilNanos;
 
     private record Queries(int count, long progressNanos) {}
 
-    SpareTurns(int places, long now) {
+    /** @param hungNanos the queries of a share that has ended none for so long don't count against other shares */
+    SpareTurns(int places, long hungNanos, long now) {
+        this.hungNanos = hungNanos;
         this.places = places;
         this.contestedUntilNanos = now;
     }
@@ -38,16 +38,14 @@ final class SpareTurns {
 
     /**
      * Returns whether a share may add a query. A share without rivals always may, because it has its own bound.
-     *
-     * @param isAwaited whether a caller waits for the query
      */
-    synchronized boolean hasTurn(String share, boolean isAwaited, long now) {
+    synchronized boolean hasTurn(String share, long now) {
         int own = 0;
         int others = 0;
         for (Map.Entry<String, Queries> each : byShare.entrySet()) {
             if (each.getKey().equals(share)) {
                 own = each.getValue().count();
-            } else if (!isAwaited || now - each.getValue().progressNanos() < HUNG_NANOS) {
+            } else if (now - each.getValue().progressNanos() < hungNanos) {
                 others += each.getValue().count();
             }
         }

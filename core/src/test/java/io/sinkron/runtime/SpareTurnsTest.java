@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class SpareTurnsTest {
     private static final long SECOND = 1_000_000_000L;
 
-    private final SpareTurns turns = new SpareTurns(2, 0);
+    private final SpareTurns turns = new SpareTurns(2, SECOND, 0);
 
     @BeforeEach
     void occupy() {
@@ -20,20 +20,19 @@ class SpareTurnsTest {
 
     @Test
     void itQueuesMoreOnlyWhileNoOtherWaits() {
-        assertTrue(turns.hasTurn("busy", true, 0));
-        assertFalse(turns.hasTurn("other", true, 0));
-        assertFalse(turns.hasTurn("busy", true, 1));
-        assertTrue(turns.hasTurn("busy", true, SECOND / 2));
+        assertTrue(turns.hasTurn("busy", 0));
+        assertFalse(turns.hasTurn("other", 0));
+        assertFalse(turns.hasTurn("busy", 1));
+        assertTrue(turns.hasTurn("busy", SECOND / 2));
         turns.remove("busy", SECOND / 2);
-        assertTrue(turns.hasTurn("other", true, SECOND / 2));
+        assertTrue(turns.hasTurn("other", SECOND / 2));
     }
 
     @Test
-    void whileItHangsOnlyRefreshesWaitForIt() {
+    void whileItHangsNoOtherWaitsForIt() {
         turns.add("busy", SECOND);
-        assertTrue(turns.hasTurn("other", true, SECOND));
-        assertFalse(turns.hasTurn("other", false, SECOND));
+        assertTrue(turns.hasTurn("other", SECOND));
         turns.remove("busy", SECOND);
-        assertFalse(turns.hasTurn("other", true, SECOND));
+        assertFalse(turns.hasTurn("other", SECOND));
     }
 }

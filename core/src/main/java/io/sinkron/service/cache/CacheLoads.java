@@ -62,6 +62,7 @@ final class CacheLoads<K, V> {
     private static final int MAX_FAILURE_CHARACTERS = 200;
 
     private final CacheParts<K, V> parts;
+    private final InterruptFlags flags = new InterruptFlags();
     private final ConcurrentHashMap<Bytes, Load> open = new ConcurrentHashMap<>();
 
     /** The claims that this node holds. */
@@ -271,7 +272,9 @@ final class CacheLoads<K, V> {
                     .handle((loaded, error) -> {
                         waitsForLoader = false;
                         // The interrupt of a timeout is not the caller's.
-                        isAbandoned = wasInterrupted.get() && !TimedRun.isTimeout(error);
+                        boolean hasSign = wasInterrupted.get() && !TimedRun.isTimeout(error);
+                        isAbandoned =
+                                (hasSign && CallingThread.isFromInterrupt(error)) || flags.isInterrupt(line, hasSign);
                         parts.counters().loaded(parts.nanos() - began, error != null);
                         return error == null ? ended(claim, loaded) : failed(claim, Failures.cause(error));
                     })

@@ -4,6 +4,7 @@ import io.sinkron.runtime.Callbacks;
 import io.sinkron.runtime.Platform;
 import io.sinkron.runtime.Signal;
 import java.net.ConnectException;
+import java.nio.channels.ClosedByInterruptException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
@@ -56,8 +57,13 @@ final class CallingThread {
     boolean wasInterrupted(@Nullable Throwable thrown) {
         // One catch block often takes both an IOException and an InterruptedException, and sets the flag for either.
         return thread.equals(Thread.currentThread())
-                && (hasCause(thrown, InterruptedException.class::isInstance)
-                        || (thread.isInterrupted() && !hasCause(thrown, CallingThread::isOfStore)));
+                && (isFromInterrupt(thrown) || (thread.isInterrupted() && !hasCause(thrown, CallingThread::isOfStore)));
+    }
+
+    /** Whether a failure has a cause that only an interrupt brings about. */
+    static boolean isFromInterrupt(@Nullable Throwable thrown) {
+        return hasCause(
+                thrown, cause -> cause instanceof InterruptedException || cause instanceof ClosedByInterruptException);
     }
 
     /** The timeouts of sockets, HTTP, JDBC and futures have no common type, and core doesn't read their modules. */

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.CallOptions;
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
+import io.sinkron.SinkronException;
 import io.sinkron.UnavailableException;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheLoader;
@@ -169,6 +170,35 @@ class LoadPromisesTest {
                             type.getConstructor(String.class).newInstance("no answer"));
                 })
                 .forEach(reader -> assertThrows(LoadFailedException.class, () -> cluster.await(reader)));
+    }
+
+    @Test
+    void aLoaderThatSetsTheFlagAtEachFailureRunsThreeTimesAtMost() {
+        var cache = open(0, config());
+        CacheLoader<String, String> failing = key -> {
+            String answer = taking(0, QUERY, "503").load(key);
+            Thread.currentThread().interrupt();
+            throw new IOException(answer);
+        };
+        IntStream.range(0, 10)
+                .mapToObj(reader -> cluster.begin(0, () -> cache.get("k", failing)))
+                .toList()
+                .forEach(read -> assertThrows(SinkronException.class, () -> cluster.await(read)));
+        assertEquals(3, loads.get());
+    }
+
+    @Test
+    @Tag("slow")
+    void refreshesDoNotWaitForTheLoadsOfAnotherCache() {
+        AtomicInteger most = new AtomicInteger();
+        var refreshed = onOneDatabase(1, SECOND.multipliedBy(2), most).get(0);
+        var cold = open(0, config().loader(taking(0, MINUTE, "late")));
+        cluster.run(0, () -> keys(60).forEach(key -> refreshed.get(key, absent -> "old")));
+        var unused = cluster.begin(0, () -> cold.getAll(keys(100)));
+        cluster.pass(SECOND.multipliedBy(2));
+        cluster.run(0, () -> keys(60).forEach(refreshed::get));
+        cluster.pass(SECOND.multipliedBy(2));
+        assertEquals(60, most.get());
     }
 
     private List<Finding> warnings(int host) {
