@@ -8,6 +8,7 @@ import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.Schedule;
 import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.Message;
+import io.sinkron.queue.PurgeOptions;
 import io.sinkron.queue.QueueSettings;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Proxy;
@@ -142,6 +143,8 @@ final class OddArguments {
             return isOdd()
                     ? settings.maxDeliveries(smallNumber()).maxLength(number()).retention(time())
                     : settings;
+        } else if (type == PurgeOptions.class) {
+            return PurgeOptions.defaults().discardRedriven(isOdd());
         } else if (type == PutOptions.class) {
             return isOdd() ? PutOptions.DEFAULT.timeToLive(time()) : PutOptions.DEFAULT;
         } else if (type == ConsumerOptions.class) {
