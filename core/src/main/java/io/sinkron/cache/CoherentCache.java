@@ -84,7 +84,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      * <p>An interrupt of that thread fails this call alone, and a waiting reader calls its own loader. A loader that throws
      * or returns null counts as interrupted if the thread's interrupt flag is set, or an {@link InterruptedException} is
      * among the causes. All readers share any other failure. Many loaders set the flag at any failure. So the flag alone
-     * doesn't count if the loader throws a timeout or a refused connection, nor for the third load of a key in a row.
+     * doesn't count if the loader throws a timeout or a refused connection, nor for a node's third load of a key in a row.
      *
      * @param loader may block; it is interrupted after {@link CacheConfig#loadTimeout}
      * @param key encodes to 1 to 512 bytes
