@@ -89,7 +89,7 @@ final class ClientTour {
         source.sendLatest("key", "old", Duration.ZERO);
         source.send("other");
         source.sendLatest("key", "new", Duration.ZERO);
-        assertEquals("new", source.receive(1, PATIENCE).get(0).value());
+        assertEquals("new", source.receive(1, Duration.ofSeconds(30)).get(0).value());
         client.queue("narrow", Codec.utf8()).configure(QueueSettings.defaults().maxBytes(1));
         assertEquals(1, client.queues().redrive("source", "narrow", 0));
         assertEquals(1, client.queues().purge("source"));
