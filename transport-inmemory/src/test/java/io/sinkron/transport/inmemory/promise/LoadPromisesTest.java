@@ -224,6 +224,16 @@ class LoadPromisesTest {
         assertEquals(List.of(), warnings(host));
     }
 
+    @Test
+    void theWarningEndsWithItsCache() {
+        var cache = open(0, config().loader(taking(0, MINUTE, "v")));
+        var unused = cluster.begin(0, () -> cache.getAll(keys(SlowCode.BOUND + 1)));
+        cluster.until(() -> !warnings(0).isEmpty());
+        cluster.run(0, cache::close);
+        cluster.pass(SECOND);
+        assertEquals(List.of(), warnings(0));
+    }
+
     /** Returns readers that join the first reader's load, come later at its node, and wait at another node. */
     private List<CompletableFuture<String>> readersBehind(CacheLoader<String, String> end) {
         var here = open(0, config());
