@@ -32,6 +32,9 @@ import org.pitest.boot.HotSwapAgent;
  * out, so it stays warm. It is replaced when a test doesn't end. Not thread-safe.
  */
 public final class MutantRunner implements AutoCloseable {
+    /** The module whose classes are mutated. The Bucket4j adapter depends on this module, so its own build names it. */
+    static final String MODULE = System.getProperty("sinkron.mutants.module", "core");
+
     private static final boolean[] REACHED = new boolean[100_000];
     private static final int MAX_LEFT_THREADS = 200;
 
@@ -95,7 +98,7 @@ public final class MutantRunner implements AutoCloseable {
             String java =
                     Path.of(System.getProperty("java.home"), "bin", "java").toString();
             process = new ProcessBuilder(java, "@" + directory.resolve("jvm.args"))
-                    .directory(HuntProcess.project().resolve("core").toFile())
+                    .directory(HuntProcess.project().resolve(MODULE).toFile())
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
         }

@@ -1,5 +1,6 @@
 package io.sinkron.transport.inmemory.planted;
 
+import static io.sinkron.transport.inmemory.planted.MutantRunner.MODULE;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Effort;
@@ -50,9 +51,6 @@ class MutationTest {
             "io.sinkron.node.health.*",
             "io.sinkron.node.group.*",
             "io.sinkron.bucket4j.*");
-
-    /** The module whose classes are mutated. The Bucket4j adapter depends on this module, so its own build names it. */
-    private static final String MODULE = System.getProperty("sinkron.mutants.module", "core");
 
     /** The tests, without those that run none of that code, and the simulations of many seeds. */
     private static final String TESTS =
