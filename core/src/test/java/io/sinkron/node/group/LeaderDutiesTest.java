@@ -37,6 +37,14 @@ class LeaderDutiesTest {
     }
 
     @Test
+    void aNodeIsOnDutyOnlyWhileItIsAReadyLeader() {
+        for (boolean isReadyLeader : List.of(false, true, false)) {
+            duties.observe(isReadyLeader, TERM, START, new ReplicatedState(), START);
+            assertEquals(isReadyLeader, duties.isOnDuty());
+        }
+    }
+
+    @Test
     void aLeaderWithoutAQuorumDoesNotSpinOnAnExpiredSession() {
         begin();
         assertEquals(List.of(), duties.due(TERM, new ReplicatedState(), false, 0, OVER));

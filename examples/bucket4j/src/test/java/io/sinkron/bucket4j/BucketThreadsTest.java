@@ -97,6 +97,19 @@ class BucketThreadsTest {
     }
 
     @Test
+    void aBusyBucketDoesNotFillTheExecutor() throws Exception {
+        try (Sinkron node = busyNode()) {
+            assertTrue(buckets(node, limits()).getProxy("k", () -> LIMIT).tryConsume(1));
+            AsyncBucketProxy bucket = async(node);
+            backlog.clear();
+            for (int call = 0; call < 40; call++) {
+                assertThrows(TimeoutException.class, () -> bucket.tryConsume(1).get(5, TimeUnit.MILLISECONDS));
+            }
+            assertTrue(backlog.size() < 30, () -> backlog.size() + " tasks wait");
+        }
+    }
+
+    @Test
     void onlyTheContinuationWaitsForTheExecutor() throws Exception {
         try (Sinkron node = busyNode()) {
             Bucket blocking = buckets(node, limits()).getProxy("k", () -> LIMIT);
