@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,7 +37,6 @@ class UnknownOutcomeTest {
     private final CompletableFuture<Void> allWait = new CompletableFuture<>();
 
     /** Returns a cache whose reads end after {@link #allWait}, and that loses the answer to its first write. */
-    @SuppressWarnings("unchecked") // a class literal has no type arguments
     private CoherentCache<String, byte[]> losingAnAnswer(CoherentCache<String, byte[]> cache) {
         AtomicBoolean hasLost = new AtomicBoolean();
         InvocationHandler calls = (proxy, method, arguments) -> {
@@ -51,16 +53,64 @@ class UnknownOutcomeTest {
                 default -> result;
             };
         };
+        return cacheOf(calls);
+    }
+
+    @SuppressWarnings("unchecked") // a class literal has no type arguments
+    private CoherentCache<String, byte[]> cacheOf(InvocationHandler calls) {
         return (CoherentCache<String, byte[]>)
                 Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {CoherentCache.class}, calls);
     }
 
     private static AsyncBucketProxy bucket(CoherentCache<String, byte[]> cache) {
+        return bucket(cache, Duration.ofMinutes(1));
+    }
+
+    private static AsyncBucketProxy bucket(CoherentCache<String, byte[]> cache, Duration timeout) {
         return SinkronProxyManager.builderFor(cache)
-                .requestTimeout(Duration.ofMinutes(1))
+                .requestTimeout(timeout)
                 .build()
                 .asAsync()
                 .getProxy("k", () -> CompletableFuture.completedFuture(LIMIT));
+    }
+
+    @Test
+    @Tag("slow")
+    void aCallWithMuchMoreTimeDoesNotShareTheUnknownOutcome() throws InterruptedException {
+        try (Sinkron node = Sinkron.inMemory()) {
+            CoherentCache<String, byte[]> cache = node.cache("limits", Codec.utf8(), Codec.bytes());
+            assertTrue(bucket(cache).tryConsume(10).join());
+            AsyncBucketProxy bucket = bucket(losingAnAnswer(cache), Duration.ofSeconds(8));
+            CompletableFuture<Boolean> old = bucket.tryConsume(1);
+            Thread.sleep(4_200);
+            CompletableFuture<Boolean> young = bucket.tryConsume(1);
+            allWait.complete(null);
+            assertThrows(CompletionException.class, old::join);
+            assertTrue(young.join());
+        }
+    }
+
+    /** A function that has lost its key may end after the run that replaced it. */
+    @Test
+    @SuppressWarnings("unchecked") // the arguments of a proxy have no types
+    void theAnswerComesFromTheRunThatWasWritten() {
+        try (Sinkron node = Sinkron.inMemory()) {
+            CoherentCache<String, byte[]> cache = node.cache("limits", Codec.utf8(), Codec.bytes());
+            assertTrue(bucket(cache).tryConsume(40).join());
+            byte[] outdated = cache.get("k").orElseThrow();
+            assertTrue(bucket(cache).tryConsume(10).join());
+            AsyncBucketProxy bucket = bucket(cacheOf((proxy, method, arguments) -> {
+                Object result = method.invoke(cache, arguments);
+                if (!method.getName().equals("computeAsync")) {
+                    return result;
+                }
+                return ((CompletableFuture<?>) result).thenApply(written -> {
+                    var unused = ((BiFunction<String, byte[], byte[]>) arguments[1]).apply("k", outdated);
+                    return written;
+                });
+            }));
+            assertEquals(49, bucket.tryConsumeAndReturnRemaining(1).join().getRemainingTokens());
+        }
     }
 
     @ParameterizedTest
