@@ -193,7 +193,7 @@ public final class Cli {
             name = "sinkron",
             description = "Locks, queues and a coherent cache over one consistent core.",
             mixinStandardHelpOptions = true,
-            version = "sinkron 0.5.0")
+            version = "sinkron 0.6.0")
     private static final class RootCommand implements Runnable {
         @Spec
         private CommandSpec spec;
