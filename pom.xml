@@ -211,12 +211,11 @@
         <artifactId>slf4j-api</artifactId>
         <version>${slf4j.version}</version>
       </dependency>
-      <!-- Annotations for compilers and IDEs: nothing at run time, so users don't inherit it. -->
+      <!-- Users inherit these annotations, because Kotlin can't infer the types of a lambda without them. Nothing needs them at run time. -->
       <dependency>
         <groupId>org.jspecify</groupId>
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
-        <scope>provided</scope>
       </dependency>
       <dependency>
         <groupId>io.lettuce</groupId>

@@ -190,11 +190,6 @@
             <artifactId>jgroups</artifactId>
             <version>5.4.11.Final</version>
           </dependency>
-          <dependency>
-            <groupId>org.jspecify</groupId>
-            <artifactId>jspecify</artifactId>
-            <version>1.0.1</version>
-          </dependency>
         </dependencies>
       </dependencyManagement>
       <dependencies>

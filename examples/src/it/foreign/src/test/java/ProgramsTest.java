@@ -26,9 +26,11 @@ import org.junit.jupiter.api.io.TempDir;
 class ProgramsTest {
     private static final String CLUSTER = "ThreeNodes";
     private static final Path PROGRAMS = Path.of("target", "classes").toAbsolutePath();
+    /** Without JSpecify, which only compilers need. */
     private static final String LIBRARIES = Arrays.stream(
                     System.getProperty("java.class.path").split(File.pathSeparator))
-            .filter(Predicate.not(place -> place.contains("junit") || place.endsWith("classes")))
+            .filter(Predicate.not(
+                    place -> place.contains("junit") || place.contains("jspecify") || place.endsWith("classes")))
             .collect(Collectors.joining(File.pathSeparator));
 
     @TempDir
