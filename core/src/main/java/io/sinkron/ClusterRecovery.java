@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
 
 /**
  * Makes a cluster of one node from that node's data directory, after a majority of the voters was lost for good. Only for a node that is stopped. Whatever
- * the lost nodes alone had acknowledged is gone ({@code docs/operations.md}).
+ * the lost nodes alone had acknowledged is gone ({@code docs/backup.md}).
  *
  * <p>The new cluster has another id, so the lost nodes can't come back into it. Two writes make it: first the disk gets the new id, then the log is replaced by
  * a snapshot. A node refuses to start between the two, and the recovery is run again. Stateless.

@@ -4,7 +4,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The limits of callers' arguments that more than one layer checks, such as the API, a member for its clients, and the
- * server. {@code docs/promises.md} lists them for users. A limit that one class checks is declared there.
+ * server. {@code docs/limits.md} lists them for users. A limit that one class checks is declared there.
  */
 @NullMarked
 public final class Limits {

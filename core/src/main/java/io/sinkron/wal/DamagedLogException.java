@@ -6,7 +6,7 @@ import java.io.IOException;
  * The log contains bytes that no crash can have left, or lacks a file that was durable. The node must not start with
  * it, because acknowledged data may be missing. No file was changed. Examine the log ({@link LogInspector}) and repair
  * the disk. Then empty the directory or repair the log ({@link LogRepair}); in both cases the node returns as another
- * server ({@code docs/operations.md}).
+ * server ({@code docs/backup.md}).
  */
 public final class DamagedLogException extends IOException {
     private static final long serialVersionUID = 1L;

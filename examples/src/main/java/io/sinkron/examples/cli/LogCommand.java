@@ -16,7 +16,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code log}: looks at the log of a node that doesn't run, and repairs it when told to. See docs/operations.md. */
+/** {@code log}: looks at the log of a node that doesn't run, and repairs it when told to. See docs/backup.md. */
 @Command(
         name = "log",
         description = "Verifies or repairs the log of a node that doesn't run.",

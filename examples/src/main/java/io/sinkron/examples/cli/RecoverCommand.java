@@ -12,7 +12,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code cluster recover DIR}: restores a cluster after a majority was lost for good. See docs/operations.md. */
+/** {@code cluster recover DIR}: restores a cluster after a majority was lost for good. See docs/backup.md. */
 @Command(
         name = "recover",
         description = {

@@ -64,7 +64,7 @@ class RecoverAfterLossTest {
     private Sinkron start(String id, String directory, boolean isJoining) throws IOException {
         Map<NodeId, InetSocketAddress> peers = new LinkedHashMap<>();
         Map<String, String> founders = new TreeMap<>();
-        // A node that joins names members of the new cluster only, as docs/operations.md says.
+        // A node that joins names members of the new cluster only, as docs/backup.md says.
         for (String peer : isJoining ? List.of("n1", id) : List.of("n1", "n2", "n3")) {
             peers.put(NodeId.of(peer), InetSocketAddress.createUnresolved("127.0.0.1", ports.get(peer)));
             founders.put(peer, address(peer));

@@ -12,8 +12,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads the promises of {@code docs/promises.md}, and the failure model of {@code docs/guarantees.md}. A promise ends
- * with its name in a comment, such as {@code <!-- one-holder -->}, and begins after the previous promise or heading.
+ * Reads the promises of {@code docs/internals/promises.md}, and the failure model of {@code docs/guarantees.md}. A
+ * promise ends with its name in a comment, such as {@code <!-- one-holder -->}, and begins after the previous promise
+ * or heading.
  */
 final class Guarantees {
     /** The repository's root, as seen from the directory in which a module's tests run. */
@@ -30,7 +31,7 @@ final class Guarantees {
 
     /** Returns the wording of each promise on the page, by its name. */
     static Map<String, String> read() {
-        return parse(page("guarantees.md") + page("promises.md"));
+        return parse(page("guarantees.md") + page("internals/promises.md"));
     }
 
     /** Returns each item of the summary for users, with the names of the promises that it says it rests on. */

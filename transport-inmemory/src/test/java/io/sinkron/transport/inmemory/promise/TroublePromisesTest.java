@@ -91,7 +91,7 @@ class TroublePromisesTest {
     /** Returns the cells of each row. */
     private static Map<String, Map<ServiceKind, String>> table() throws IOException {
         Map<String, Map<ServiceKind, String>> rows = new LinkedHashMap<>();
-        Files.readAllLines(Guarantees.ROOT.resolve("docs/promises.md")).stream()
+        Files.readAllLines(Guarantees.ROOT.resolve("docs/internals/promises.md")).stream()
                 .dropWhile(line -> !line.equals("| trouble | locks | queues | caches |"))
                 .skip(2)
                 .takeWhile(line -> line.startsWith("|"))
