@@ -111,6 +111,8 @@
     <embedded-redis.version>1.4.4</embedded-redis.version>
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <cron-utils.version>9.2.1</cron-utils.version>
+    <postgresql.version>42.7.13</postgresql.version>
+    <hikaricp.version>6.3.3</hikaricp.version>
     <pitest.version>1.30.2</pitest.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jmh.version>1.37</jmh.version>
@@ -272,6 +274,16 @@
         <groupId>com.networknt</groupId>
         <artifactId>json-schema-validator</artifactId>
         <version>${json-schema-validator.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.postgresql</groupId>
+        <artifactId>postgresql</artifactId>
+        <version>${postgresql.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.zaxxer</groupId>
+        <artifactId>HikariCP</artifactId>
+        <version>${hikaricp.version}</version>
       </dependency>
       <dependency>
         <groupId>org.openjdk.jmh</groupId>

@@ -78,13 +78,15 @@
             <configuration>
               <includes>
                 <include>io/sinkron/spi/contract/**</include>
-                <!-- For our own modules' tests: what no user would set, ports, certificates, seeds, damaged input, and the gates. -->
+                <!-- For our own modules' tests: what no user would set, ports, certificates, seeds, the manual, a database, damaged input, and the gates. -->
                 <include>io/sinkron/Effort.class</include>
                 <include>io/sinkron/PropertySeeds.class</include>
                 <include>io/sinkron/FreePorts.class</include>
                 <include>io/sinkron/Keytool.class</include>
                 <include>io/sinkron/LeftThreads.class</include>
+                <include>io/sinkron/Manual*.class</include>
                 <include>io/sinkron/NodeTuning*.class</include>
+                <include>io/sinkron/Postgres.class</include>
                 <include>io/sinkron/formats/Fuzzer*.class</include>
                 <include>io/sinkron/formats/JazzerTarget.class</include>
                 <include>io/sinkron/formats/Samples*.class</include>

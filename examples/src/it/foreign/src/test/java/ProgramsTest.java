@@ -82,8 +82,19 @@ class ProgramsTest {
             return classes.map(file -> file.getFileName().toString())
                     .filter(name -> name.endsWith(".class") && !name.contains("$"))
                     .map(name -> name.substring(0, name.length() - ".class".length()))
+                    .filter(ProgramsTest::hasMain)
                     .sorted()
                     .toList();
+        }
+    }
+
+    /** A recipe has none. It is compiled here, and runs in a test of its own. */
+    private static boolean hasMain(String name) {
+        try {
+            return Arrays.stream(Class.forName(name).getMethods())
+                    .anyMatch(method -> method.getName().equals("main"));
+        } catch (ClassNotFoundException e) {
+            throw new AssertionError(e);
         }
     }
 

@@ -6,6 +6,7 @@ import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationHandler;
 import io.sinkron.Codec;
 import io.sinkron.FreePorts;
+import io.sinkron.Manual;
 import io.sinkron.Sinkron;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.MessageQueue;
@@ -115,17 +116,13 @@ class OutboxTest {
                 "-Durl=jdbc:h2:" + directory.resolve("shop") + ";WRITE_DELAY=0;DB_CLOSE_DELAY=-1",
                 Shop.class.getName(),
                 "--sinkron.servers=" + servers));
-        Manual.blocks("docs/spring.md", "properties\n").get(0).lines().forEach(line -> arguments.add("--" + line));
+        Manual.block("docs/spring.md", "spring.modulith").lines().forEach(line -> arguments.add("--" + line));
         return Child.java(arguments.toArray(String[]::new));
     }
 
     @Test
     void eachCommittedEventIsSentOnceAlthoughTheProcessIsKilled(@TempDir Path directory) throws Exception {
-        for (String bean : Manual.blocks("docs/spring.md", Manual.BEAN)) {
-            if (bean.contains("class Outbox")) {
-                Manual.compile(bean, directory);
-            }
-        }
+        Manual.compile(Manual.block("docs/spring.md", "class Outbox"), directory);
         String address = "127.0.0.1:" + FreePorts.next();
         try (Sinkron server = Sinkron.builder()
                 .node("n1")

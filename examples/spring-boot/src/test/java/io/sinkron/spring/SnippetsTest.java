@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Codec;
+import io.sinkron.Manual;
+import io.sinkron.Manual.Block;
 import io.sinkron.Sinkron;
 import io.sinkron.lock.LeaderElection;
 import io.sinkron.queue.Delivery;
@@ -19,8 +21,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
@@ -35,9 +41,15 @@ import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
 import org.springframework.test.context.TestContextManager;
 import org.springframework.test.util.ReflectionTestUtils;
 
-/** Compiles the beans in the README and the manual, and starts them with the manual's first properties. */
+/** Compiles the beans in the README and the manual, and starts each bean and each block of properties. */
 @Tag("slow")
 class SnippetsTest {
+    private static final Pattern SPRING_KEY = Pattern.compile("^(sinkron|spring|management)[:.]", Pattern.MULTILINE);
+
+    /** A bean that needs a database, or is a test, is only compiled here. */
+    private static final Pattern HAS_ITS_OWN_TEST = Pattern.compile(
+            "EntityManager|JdbcTemplate|JdbcClient|DataSource|IncompleteEventPublications|@SpringBootTest");
+
     private static List<Object> properties(String yaml) throws IOException {
         List<Object> properties = new ArrayList<>();
         for (var source : new YamlPropertySourceLoader()
@@ -52,38 +64,41 @@ class SnippetsTest {
     @EnableCaching
     static class Caching {}
 
-    @Test
-    void everyBeanCompilesAndStarts(@TempDir Path directory) throws Exception {
-        try (Sinkron node = Sinkron.inMemory()) {
-            for (String page : List.of("README.md", "docs/spring.md")) {
-                List<String> beans = Manual.blocks(page, Manual.BEAN);
-                assertFalse(beans.isEmpty(), page);
-                for (String bean : beans) {
-                    String name = Manual.compile(bean, directory);
-                    if (bean.contains("@PersistenceContext")) {
-                        // It needs a database; JpaTest runs its query.
-                        continue;
-                    }
-                    try (URLClassLoader loader =
-                            new URLClassLoader(new URL[] {directory.toUri().toURL()})) {
-                        BeanFactoryPostProcessor loading = factory -> factory.setBeanClassLoader(loader);
-                        Apps.start(node, loading, Caching.class, loader.loadClass(name))
-                                .close();
-                    }
-                }
+    @TestFactory
+    Stream<DynamicTest> everyBeanAndEveryYamlStarts() {
+        List<Block> blocks = Manual.blocks().stream()
+                .filter(block -> block.isBean() || isSpringYaml(block))
+                .toList();
+        assertFalse(blocks.isEmpty());
+        Sinkron node = Sinkron.inMemory();
+        return blocks.stream()
+                .map(block -> DynamicTest.dynamicTest(block.toString(), () -> start(block, node)))
+                .onClose(node::close);
+    }
+
+    private static boolean isSpringYaml(Block block) {
+        return block.language().equals("yaml")
+                && SPRING_KEY.matcher(block.code()).find();
+    }
+
+    private static void start(Block block, Sinkron node) throws IOException {
+        List<Object> parts = new ArrayList<>(List.of(node, Caching.class));
+        if (block.isBean()) {
+            Class<?> bean = Manual.load(block.code());
+            if (HAS_ITS_OWN_TEST.matcher(block.code()).find()) {
+                return;
             }
-            for (String yaml : Manual.blocks("docs/spring.md", "yaml\n")) {
-                List<Object> parts = properties(yaml);
-                parts.addAll(List.of(node, Caching.class));
-                Apps.start(parts.toArray()).close();
-            }
+            BeanFactoryPostProcessor loading = factory -> factory.setBeanClassLoader(bean.getClassLoader());
+            parts.addAll(List.of(loading, bean));
+        } else {
+            parts.addAll(properties(block.code()));
         }
+        Apps.start(parts.toArray()).close();
     }
 
     @Test
     void theManualsSpringTestPassesTwiceInOneContext(@TempDir Path directory) throws Exception {
-        String name =
-                Manual.compile(Manual.blocks("docs/testing.md", Manual.BEAN).get(0), directory);
+        String name = Manual.compile(Manual.block("docs/testing.md", "@SpringBootTest"), directory);
         try (URLClassLoader loader =
                 new URLClassLoader(new URL[] {directory.toUri().toURL()})) {
             FutureTask<?> run = new FutureTask<>(() -> {
@@ -106,8 +121,7 @@ class SnippetsTest {
 
     @Test
     void theRecipesOutboxSendsEachRowOnceAlsoAfterALostDelete(@TempDir Path directory) throws Exception {
-        String name = Manual.compile(
-                Manual.blocks("docs/recipes.md", "java\n(?=import )").get(0), directory);
+        String name = Manual.compile(Manual.block("docs/recipes.md", "class OutboxRelay"), directory);
         EmbeddedDatabase database = new EmbeddedDatabaseBuilder()
                 .setType(EmbeddedDatabaseType.H2)
                 .generateUniqueName(true)

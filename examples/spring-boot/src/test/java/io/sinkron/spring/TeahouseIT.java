@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.FreePorts;
+import io.sinkron.Manual;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,6 +53,6 @@ class TeahouseIT {
     @Test
     void theApplicationHasTheManualsKotlin() throws IOException {
         String source = Files.readString(Path.of("src/it/teahouse/src/main/kotlin/teahouse/Accounts.kt"));
-        assertTrue(source.contains(Manual.blocks("docs/recipes.md", "kotlin\n").get(0)));
+        assertTrue(source.contains(Manual.block("docs/recipes.md", "suspend fun")));
     }
 }
