@@ -84,6 +84,10 @@ class ReleasedStarterTest {
                     assertEquals(2, catalog.tenant(new StoredEntries.Account("anna", 2)));
                     assertEquals(List.of("product apple", "greeting", "tenant 2"), catalog.loads(), archive::toString);
                 }
+                if (archive.getParent().getFileName().toString().compareTo("0.5.0") >= 0) {
+                    assertEquals("apple", catalog.versioned("apple").id());
+                    assertEquals(List.of("product apple", "greeting", "tenant 2"), catalog.loads(), archive::toString);
+                }
             }
         }
     }

@@ -100,6 +100,11 @@ final class StoredEntries {
             return loaded("tenant " + account.tenant(), account.tenant());
         }
 
+        @Cacheable("versioned")
+        public Product versioned(String id) {
+            return loaded("versioned", stored(id));
+        }
+
         @Cacheable("keys")
         public String name(Object key) {
             return loaded("name " + key, key.getClass().isRecord() ? "shelf" : "grüße");
@@ -115,7 +120,8 @@ final class StoredEntries {
                 Catalog.class,
                 "sinkron.data-directory=" + directory,
                 "sinkron.log-segment-size=1MB",
-                "sinkron.caches.products.max-entries=100");
+                "sinkron.caches.products.max-entries=100",
+                "sinkron.caches.versioned.version=2");
     }
 
     /** Calls every method, and checks what it returns. */
@@ -149,6 +155,7 @@ final class StoredEntries {
             assertEquals(
                     "hello anna", app.getBean(Catalog.class).greeting("anna").get());
             assertEquals(1, app.getBean(Catalog.class).tenant(new Account("anna", 1)));
+            assertEquals(stored("apple"), app.getBean(Catalog.class).versioned("apple"));
         }
         Archives.pack(directory, Path.of(arguments[0], ARCHIVE));
     }

@@ -43,6 +43,11 @@ class RollingUpgradeTest {
     }
 
     @Test
+    void nothingIsLostWhenTheFeatureLevelRises() throws Exception {
+        rollOutTwice(Release.V0_4_0, List.of());
+    }
+
+    @Test
     @Tag("long")
     void nothingIsLostFromTheFirstRelease() throws Exception {
         rollOutTwice(Release.V0_1_0, List.of());
@@ -75,11 +80,9 @@ class RollingUpgradeTest {
             load.start();
             try {
                 replace(0, Program.PRESENT);
-                String refusal = nodes.get(0)
-                        .call("POST", "/cluster/upgrade")
-                        .is(400, "bad-request")
-                        .text("detail");
-                assertTrue(refusal.contains("member n2 knows feature levels up to " + release.level()), refusal);
+                if (release.level() < FeatureLevel.HIGHEST) {
+                    assertTheLevelCannotRise(release);
+                }
                 replace(1, Program.PRESENT);
                 replace(2, Program.PRESENT);
                 if (options.isEmpty()) {
@@ -113,8 +116,18 @@ class RollingUpgradeTest {
                             .body()
                             .at("/holders/0/token")
                             .asLong());
-            assertTheReleaseCannotReturn(release);
+            if (release.level() < FeatureLevel.HIGHEST) {
+                assertTheReleaseCannotReturn(release);
+            }
         }
+    }
+
+    private void assertTheLevelCannotRise(Release release) {
+        String refusal = servers.node(0)
+                .call("POST", "/cluster/upgrade")
+                .is(400, "bad-request")
+                .text("detail");
+        assertTrue(refusal.contains("member n2 knows feature levels up to " + release.level()), refusal);
     }
 
     /** Starts a server again with other code, and has it lead while every kind of call succeeds. */

@@ -28,6 +28,7 @@ import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.MessageState;
+import io.sinkron.queue.PurgeOptions;
 import io.sinkron.queue.QueueFullException;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.queue.QueueStats;
@@ -80,6 +81,9 @@ final class Contents {
         if (node.cluster().status().level() >= FeatureLevel.V4) {
             writeFourthLevel();
         }
+        if (node.cluster().status().level() >= FeatureLevel.V5) {
+            writeFifthLevel();
+        }
     }
 
     /** Finds everything, and uses it up. */
@@ -95,6 +99,9 @@ final class Contents {
         }
         if (fact("ready version") != null) {
             checkFourthLevel();
+        }
+        if (fact("version in line") != null) {
+            checkFifthLevel();
         }
     }
 
@@ -357,6 +364,38 @@ final class Contents {
         assertTrue(node.queues().queues("", 100).queues().stream()
                 .anyMatch(queue -> queue.queue().equals(prefix + "unused")));
         List.of("moved", "waits", "waits too").forEach(body -> take(queue("narrow"), body));
+    }
+
+    private void writeFifthLevel() throws Exception {
+        queue("line").sendLatest("doc", "first version", Duration.ZERO);
+        queue("line").send("sent in between");
+        queue("line").sendLatest("doc", "second version", Duration.ZERO);
+        note("version in line", "second version");
+
+        queue("mixed").send(Message.of("plain").group("g"));
+        queue("mixed").send(Message.of("urgent").group("g").priority(9));
+        assertEquals(2, node.queues().redrive(prefix + "mixed", prefix + "redriven", 0));
+        await(() -> queue("mixed").stats().leaving() == 0);
+
+        queue("tight").configure(SETTINGS.maxLength(1));
+        List.of("moved", "discarded").forEach(queue("purged")::send);
+        assertEquals(2, node.queues().redrive(prefix + "purged", prefix + "tight", 0));
+        await(() -> queue("purged").stats().leaving() == 1);
+        assertEquals(
+                1,
+                node.queues().purge(prefix + "purged", PurgeOptions.defaults().discardRedriven(true)));
+    }
+
+    private void checkFifthLevel() {
+        take(queue("line"), fact("version in line"));
+        take(queue("line"), "sent in between");
+
+        take(queue("redriven"), "plain");
+        take(queue("redriven"), "urgent");
+
+        assertEquals(0, queue("purged").stats().leaving());
+        take(queue("tight"), "moved");
+        assertEquals(0, queue("tight").stats().ready());
     }
 
     private CoherentCache<String, String> bounded() {

@@ -43,6 +43,12 @@ class MixedClientsTest {
         assertTrue(result.startsWith("level " + Release.LATEST.level() + " by "), result);
     }
 
+    @Test
+    void presentClientsWorkWithMembersOfTheFormerClientVersion() throws Exception {
+        String result = tour(Release.V0_4_0.code(), PRESENT_CLASSES);
+        assertTrue(result.startsWith("level " + Release.V0_4_0.level() + " by "), result);
+    }
+
     /** Returns the last line of a {@link ClientTour}, which names the cluster's level and the clients' code. */
     private String tour(List<String> member, String clientClasses) throws Exception {
         List<Integer> ports = LocalNodes.freePorts(2);
