@@ -522,15 +522,21 @@ public final class CacheConfig<K, V> {
         }
 
         /**
-         * Runs the loader, the writer, listeners and the functions of computed updates, which may block there. A task that the executor refuses or doesn't begin in time runs on a spare thread,
-         * so a busy or closed pool fails no call. Default: the node's ({@link Sinkron.Builder#callbacks}).
+         * Sets the executor that is offered this cache's loader, writer, listeners and functions of computed updates.
+         * They may block there. The default is the node's executor ({@link Sinkron.Builder#callbacks}).
          *
-         * <p>If the node has no executor either, each of these four kinds of code runs 8 tasks of this cache at once, or
-         * twice as many as there are processors if that is more. The number grows up to fourfold while all of them wait
-         * for futures. With any executor, each kind has 64 spare threads. Further tasks wait, and the node reports
-         * {@link io.sinkron.FindingCode#CACHE_THREADS_BUSY}.
+         * <p><b>The executor neither limits how many tasks run concurrently, nor decides on which threads they run.</b>
+         * If it rejects a task or doesn't start it in time, which for a load means within a second, the task runs on one
+         * of Sinkron's spare threads. A busy or closed pool therefore fails no call. To limit the calls to a database or
+         * a partner, use a connection pool or a {@link java.util.concurrent.Semaphore} inside the loader. Don't rely on
+         * thread-local values that the executor sets.
          *
-         * @param runner may be busy or shut down
+         * <p>If the node has no executor either, each of these four kinds of code runs 8 tasks of this cache
+         * concurrently, or twice as many as there are processors if that is more. The number grows up to fourfold while
+         * all of them wait for futures. With or without an executor, each kind also has 64 spare threads. Further tasks
+         * wait, and the node reports {@link io.sinkron.FindingCode#CACHE_THREADS_BUSY}.
+         *
+         * @param runner the executor, which may be busy or shut down
          * @return this builder
          */
         public Builder<K, V> executor(Executor runner) {

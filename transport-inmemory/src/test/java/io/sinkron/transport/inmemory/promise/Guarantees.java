@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Reads the promises of {@code docs/internals/promises.md}, and the failure model of {@code docs/guarantees.md}. A
@@ -20,10 +21,9 @@ final class Guarantees {
     /** The repository's root, as seen from the directory in which a module's tests run. */
     static final Path ROOT = Path.of("..");
 
-    private static final String SUMMARY = "What an application can rely on";
     private static final Pattern SOURCES = Pattern.compile("<!-- see ([a-z0-9 -]+) -->");
     private static final Set<String> SECTIONS_WITHOUT_PROMISES =
-            Set.of("When a client cannot learn an outcome", SUMMARY, "What is not promised", "Limits");
+            Set.of("When a client cannot learn an outcome", "Internal limits");
     private static final Pattern PROMISE = Pattern.compile("(.*?)<!-- ([a-z0-9-]+) -->", Pattern.DOTALL);
     private static final Pattern ITEM = Pattern.compile("^- ", Pattern.MULTILINE);
 
@@ -31,18 +31,30 @@ final class Guarantees {
 
     /** Returns the wording of each promise on the page, by its name. */
     static Map<String, String> read() {
-        return parse(page("guarantees.md") + page("internals/promises.md"));
+        return parse(guarantees("The failure model") + "\n" + page("internals/promises.md"));
     }
 
-    /** Returns each item of the summary for users, with the names of the promises that it says it rests on. */
+    /**
+     * Returns each item of the summary for users, and the table of failover times, with the names of the promises that
+     * it says it rests on.
+     */
     static Map<String, List<String>> summary() {
-        String section = page("guarantees.md").split("## " + SUMMARY, -1)[1].split("\n## ", -1)[0];
         Map<String, List<String>> items = new LinkedHashMap<>();
-        ITEM.splitAsStream(section).skip(1).forEach(item -> {
-            Matcher sources = SOURCES.matcher(item);
-            items.put(item, sources.find() ? List.of(sources.group(1).split(" ", -1)) : List.of());
-        });
+        Stream.concat(
+                        ITEM.splitAsStream(guarantees("What an application can rely on"))
+                                .skip(1),
+                        Stream.of(guarantees("Failover times")))
+                .forEach(item -> {
+                    Matcher sources = SOURCES.matcher(item);
+                    items.put(item, sources.find() ? List.of(sources.group(1).split(" ", -1)) : List.of());
+                });
         return items;
+    }
+
+    /** Returns one section of the page for users, with its heading. */
+    private static String guarantees(String heading) {
+        String page = page("guarantees.md");
+        return page.substring(page.indexOf("## " + heading)).split("\n## ", -1)[0];
     }
 
     private static String page(String name) {

@@ -48,7 +48,8 @@ class PromiseListTest {
 
     @Test
     void eachKindOfGapIsFound() {
-        Map<String, String> page = Guarantees.parse("# Locks\n- One\n  holder. <!-- one -->\n## Limits\nAny text.");
+        Map<String, String> page =
+                Guarantees.parse("# Locks\n- One\n  holder. <!-- one -->\n## Internal limits\nAny text.");
         String entry = "one " + fingerprint("- One holder.");
         Set<String> tests = Set.of("LockPromisesTest#holds");
         assertEquals(List.of(), problems(page, entry + " LockPromisesTest#holds", Set.of(), tests));
