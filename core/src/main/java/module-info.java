@@ -62,6 +62,8 @@ module io.sinkron.core {
     exports io.sinkron.runtime to
             io.sinkron.bucket4j,
             io.sinkron.transport.inmemory;
+    exports io.sinkron.service.job to
+            io.sinkron.spring;
     exports io.sinkron.wal to
             io.sinkron.transport.inmemory;
     exports io.sinkron.wire to

@@ -150,7 +150,7 @@ public enum FindingCode {
             "Check this machine's clock. If most nodes say so, the cluster took its time from wrong clocks.",
             QUEUES,
             CACHES),
-    /** A job of {@code schedule} has thrown, or its timer could not run a tick. */
+    /** A scheduled job has thrown, or its timer could not run a tick. */
     JOB_FAILED(ERROR, "Read the cause in the node's log, and make up for the tick if it has run nowhere.", LOCKS),
     /** A job has lost its lock while it ran, so another run may have overlapped it. */
     JOB_LOST_LOCK(ERROR, "Check the job's results, and look for a pause, an outage or a close during its run.", LOCKS),

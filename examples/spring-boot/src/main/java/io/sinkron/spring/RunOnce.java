@@ -26,7 +26,8 @@ import org.springframework.scheduling.annotation.Scheduled;
  *
  * <p>A call waits up to a minute for a cluster that is away. It skips a tick that is more than five minutes ahead of the
  * members' wall clocks. Each run and each skip is logged under this annotation's name, and counted by the observation
- * {@code sinkron.job}.
+ * {@code sinkron.job}. A failed attempt, or a tick that is given up, is the finding {@code job-failed} at that instance
+ * for 15 minutes, or until a run succeeds there.
  *
  * @see LockOperations#runOnce(String, long, Consumer)
  * @see CurrentLock
@@ -51,8 +52,16 @@ public @interface RunOnce {
      * <p>A long job asks {@code CurrentLock.get().isStopRequested()} between its steps, which is true as soon as the
      * application begins to shut down. It then hands over by throwing: the call returns, no attempt is used, and a
      * waiting instance goes on at once. Exclude that exception from {@code @Retryable} and its recovery. A job that the
-     * shutdown interrupts has used an attempt and is not done, unless it clears the interrupt and returns. An instance
-     * that has started after the tick of a {@code cron} takes over only if the application calls the method.
+     * shutdown interrupts has used an attempt and is not done, unless it clears the interrupt and returns. A call that
+     * only waits for the lock returns within a second of the shutdown, unless a job or a {@link WithLock} method has
+     * made it.
+     *
+     * <p>A starting instance takes over the job's latest tick if that has begun and not ended. It does so once it accepts
+     * traffic, if scheduling is enabled and all schedules of the job are {@code cron} lines. It never makes up for a tick
+     * that no instance has begun.
+     *
+     * <p>A full store has no room to record attempts. Each call then counts its own, and a starting instance doesn't find
+     * the unfinished tick.
      *
      * @return whether a tick counts only when its job has returned, or has had all its attempts
      * @see LockOperations#runUntilDone

@@ -175,7 +175,9 @@ class RunOnceEndsTest {
                     IllegalStateException.class,
                     () -> successor.getBean(Jobs.class).invoices(this::failAttempt));
             assertEquals(4, runs.get());
-            assertEquals(List.of(), node.cluster().findings());
+            assertEquals(
+                    List.of("job-failed"),
+                    node.cluster().findings().stream().map(Finding::code).toList());
         }
     }
 

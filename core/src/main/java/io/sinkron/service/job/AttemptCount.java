@@ -1,0 +1,52 @@
+package io.sinkron.service.job;
+
+import io.sinkron.CallOptions;
+import io.sinkron.lock.LastTick;
+import io.sinkron.lock.LockAdministration;
+import io.sinkron.lock.LockOperations;
+import io.sinkron.lock.LockRequest;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Counts the attempts at a job's tick in the cluster. The count is stored as the last tick of a second name, whose
+ * value combines the job's tick and the attempt's number. Callers write it under the job's lock before the attempt
+ * begins, so an attempt counts even if it kills its process.
+ *
+ * @param name the second name
+ */
+@NullMarked
+public record AttemptCount(String name) {
+    /** The highest number of an attempt. Stored counts depend on this value. */
+    public static final int LIMIT = 100;
+
+    /**
+     * An attempt that has begun.
+     *
+     * @param number from 1; 0 if the tick has begun, but none of its attempts counts
+     * @param beganMillis when the attempt was counted, in cluster time
+     */
+    public record Attempt(int number, long beganMillis) {}
+
+    /** Returns the count of the job with this name. */
+    public static AttemptCount of(String job) {
+        return new AttemptCount(job + "#attempts");
+    }
+
+    /** Records an attempt. Returns false, and records nothing, if this attempt or a later one is recorded. */
+    public boolean record(LockOperations locks, long tick, int number) {
+        LockRequest request = LockRequest.exclusive(name).maxWait(CallOptions.DEFAULT.timeout());
+        return locks.runOnce(request, tick * LIMIT + number, lock -> {});
+    }
+
+    /** Returns the job's latest attempt, if that was an attempt at this tick. */
+    public Optional<Attempt> latest(LockAdministration locks, long tick) {
+        for (LastTick last : locks.ticks(name, "", 1).ticks()) {
+            long number = last.tick() - tick * LIMIT;
+            if (last.name().equals(name) && number >= 0 && number <= LIMIT) {
+                return Optional.of(new Attempt((int) number, last.beganMillis()));
+            }
+        }
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,61 @@
+package io.sinkron.service.job;
+
+import io.sinkron.IndeterminateException;
+import io.sinkron.SinkronException;
+import io.sinkron.cluster.Member;
+import io.sinkron.cluster.NodeStatus;
+import io.sinkron.lock.NotHolderException;
+import io.sinkron.lock.SessionExpiredException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/** The rules that the node's timers share with the jobs of the Spring starter. */
+@NullMarked
+public final class JobRules {
+    /** How far a tick may be ahead of the members' wall clocks. */
+    public static final Duration MAX_LEAD = Duration.ofMinutes(5);
+
+    private JobRules() {}
+
+    /**
+     * Returns whether a request for a tick has failed for a reason that may pass. The caller should then repeat it: the
+     * cluster gives the tick of such a request back, and other processes may have skipped the tick meanwhile.
+     */
+    public static boolean mayPass(RuntimeException failure) {
+        return (failure instanceof SinkronException refused && refused.isRetryable())
+                || failure instanceof IndeterminateException
+                || failure instanceof SessionExpiredException
+                || failure instanceof NotHolderException;
+    }
+
+    /**
+     * Checks a tick against the members' wall clocks. A tick that is too far ahead must not run, because no process
+     * could run the job again until that time has come.
+     *
+     * @param ownMillis the wall clock of this process
+     * @return the members' time if the tick is more than {@link #MAX_LEAD} ahead of it; otherwise empty
+     */
+    public static Optional<Instant> membersTimeIfBehind(Instant tick, NodeStatus status, long ownMillis) {
+        return membersTime(status, ownMillis).filter(time -> tick.isAfter(time.plus(MAX_LEAD)));
+    }
+
+    /** Returns the median, or the later of the two middle clocks. The cluster's own time may stay behind all of them. */
+    private static Optional<Instant> membersTime(NodeStatus status, long ownMillis) {
+        List<Member> members = status.view().members();
+        if (members.stream().anyMatch(member -> member.clockGapMillis().isEmpty())) {
+            // A leader of release 0.2.0 doesn't pass on what the other members announce.
+            return Optional.empty();
+        }
+        return members.stream()
+                .map(member -> member.id().equals(status.self())
+                        ? ownMillis
+                        : status.clusterTimeMillis() + member.clockGapMillis().orElseThrow())
+                .sorted()
+                .skip(members.size() / 2)
+                .findFirst()
+                .map(Instant::ofEpochMilli);
+    }
+}

@@ -1,0 +1,34 @@
+package io.sinkron.spring;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The calls of {@link RunOnce} methods that wait or run at this instance. Spring's thread pool makes a schedule's next
+ * call only when the last one has returned. Its scheduler for virtual threads doesn't wait, so after a slow run the
+ * calls for all missed ticks would run in a burst. This class holds such a scheduler to the pool's rule. Thread-safe.
+ */
+@NullMarked
+final class CallsInProgress {
+    /** The tick of each call, by the name of its job. */
+    private final Map<String, List<Long>> ticks = new HashMap<>();
+
+    /** Notes a call and returns true, unless each of the job's schedules has a call for an earlier tick in progress. */
+    synchronized boolean tryBegin(ScheduledJob job, long tick) {
+        List<Long> calls = ticks.computeIfAbsent(job.name(), first -> new ArrayList<>());
+        long earlier = calls.stream().filter(other -> other < tick).distinct().count();
+        if (!job.schedules().isEmpty() && earlier >= job.schedules().size()) {
+            return false;
+        }
+        calls.add(tick);
+        return true;
+    }
+
+    /** Forgets a call that has begun. */
+    synchronized void end(ScheduledJob job, long tick) {
+        ticks.getOrDefault(job.name(), new ArrayList<>()).remove(Long.valueOf(tick));
+    }
+}

@@ -1,0 +1,161 @@
+package io.sinkron.spring;
+
+import io.sinkron.Sinkron;
+import io.sinkron.SinkronException;
+import io.sinkron.lock.LockRequest;
+import io.sinkron.lock.LockService;
+import io.sinkron.service.job.JobRules;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.scheduling.annotation.SchedulingConfigurer;
+import org.springframework.scheduling.config.ScheduledTaskRegistrar;
+import org.springframework.scheduling.support.ScheduledMethodRunnable;
+
+/**
+ * Lets a starting instance take over the latest tick of a {@link RunOnce#untilDone} job, if that tick has begun and not
+ * ended. Spring calls a cron job only at its next time, so a deployment that replaces all instances would lose the tick.
+ *
+ * <p>The instance waits for the job's lock on a thread of its own, because the scheduler may have only one thread for
+ * all tasks. When the lock is free, it gives the bean's method to the job's scheduler. Thread-safe.
+ */
+@NullMarked
+final class UnfinishedTicks implements SchedulingConfigurer {
+    private static final Logger LOG = LoggerFactory.getLogger(RunOnce.class);
+    private static final Duration LONGEST_WAIT = Duration.ofDays(366);
+    private static final long OUTAGE_PAUSE_MILLIS = 1_000;
+
+    private final ApplicationContext context;
+    private final Supplier<Sinkron> node;
+    private final Clock clock;
+    private final List<Job> jobs = new ArrayList<>();
+    private final List<Thread> threads = new ArrayList<>();
+    private boolean hasStarted;
+    private volatile boolean isClosed;
+
+    /** Null in an application that has not enabled scheduling. */
+    private @Nullable ScheduledTaskRegistrar tasks;
+
+    private record Job(Object bean, AnnotatedMethod<RunOnce> source, ScheduledJob schedule) {}
+
+    UnfinishedTicks(ApplicationContext context, Supplier<Sinkron> node, Clock clock) {
+        this.context = context;
+        this.node = node;
+        this.clock = clock;
+    }
+
+    /** Ignores a job with an interval: Spring calls it at the start anyway, after the application's initial delay. */
+    synchronized void add(Object bean, AnnotatedMethod<RunOnce> source, ScheduledJob job) {
+        if (!hasStarted && job.canBeTakenOver()) {
+            jobs.add(new Job(bean, source, job));
+        }
+    }
+
+    @Override
+    public synchronized void configureTasks(ScheduledTaskRegistrar registrar) {
+        tasks = registrar;
+    }
+
+    /** This event follows the application's runners and its listeners of {@code ApplicationReadyEvent}. */
+    @EventListener
+    synchronized void readinessChanged(AvailabilityChangeEvent<ReadinessState> event) {
+        if (event.getSource() != context || event.getState() != ReadinessState.ACCEPTING_TRAFFIC) {
+            return;
+        }
+        hasStarted = true;
+        ScheduledTaskRegistrar registrar = tasks;
+        if (registrar != null && !isClosed) {
+            for (Job job : jobs) {
+                Thread thread = new Thread(() -> takeOver(job, registrar), "sinkron-take-over-" + job.schedule.name());
+                thread.setDaemon(true);
+                threads.add(thread);
+                thread.start();
+            }
+        }
+        jobs.clear();
+    }
+
+    @EventListener
+    synchronized void closed(ContextClosedEvent event) {
+        if (event.getApplicationContext() == context) {
+            isClosed = true;
+            threads.forEach(Thread::interrupt);
+        }
+    }
+
+    private void takeOver(Job job, ScheduledTaskRegistrar registrar) {
+        long tick = job.schedule.tick(clock.millis());
+        try {
+            if (awaitFreeLock(job.schedule, tick)) {
+                var unused = Objects.requireNonNull(registrar.getScheduler())
+                        .schedule(call(job, tick, registrar), Instant.now());
+            }
+        } catch (InterruptedException | RuntimeException failed) {
+            if (!isClosed) {
+                LOG.warn(
+                        "Job '{}' can't take over its tick {}, in case that is unfinished: {}",
+                        job.schedule.name(),
+                        Instant.ofEpochMilli(tick),
+                        failed.toString());
+            }
+        }
+    }
+
+    /** Returns true when the tick is unfinished and no instance runs it; false if it has not begun, or is over. */
+    private boolean awaitFreeLock(ScheduledJob job, long tick) throws InterruptedException {
+        LockService locks = node.get().locks();
+        LockRequest request = LockRequest.exclusive(job.name()).maxWait(LONGEST_WAIT);
+        boolean hasBegun = false;
+        while (job.tick(clock.millis()) == tick) {
+            try {
+                hasBegun = hasBegun || job.attempts().orElseThrow().hasBegun(locks, tick);
+                // The exception leaves the tick unused.
+                return hasBegun
+                        && locks.runUntilDone(request, tick, lock -> {
+                            throw new CancellationException();
+                        });
+            } catch (CancellationException granted) {
+                return true;
+            } catch (SinkronException failed) {
+                if (!JobRules.mayPass(failed)) {
+                    throw failed;
+                }
+                Thread.sleep(OUTAGE_PAUSE_MILLIS);
+            }
+        }
+        return false;
+    }
+
+    /** Returns the task that Spring would schedule: it names the job's scheduler, and is observed like any other. */
+    private Runnable call(Job job, long tick, ScheduledTaskRegistrar registrar) {
+        return new ScheduledMethodRunnable(
+                job.bean,
+                AopUtils.selectInvocableMethod(job.source.method(), job.bean.getClass()),
+                job.schedule.cronScheduler().orElseThrow(),
+                registrar::getObservationRegistry) {
+            @Override
+            public void run() {
+                // A later call would count for the next tick, and could run it up to a minute early.
+                if (job.schedule.tick(clock.millis()) == tick) {
+                    LOG.info("Job '{}' takes over its tick {}", job.schedule.name(), Instant.ofEpochMilli(tick));
+                    super.run();
+                }
+            }
+        };
+    }
+}
