@@ -57,7 +57,8 @@ final class StaticFiles implements Handler {
             throw new ProblemException(Problem.methodNotAllowed("GET, HEAD"));
         }
         String path = request.rawPath().equals("/") ? INDEX : request.rawPath();
-        return Pending.of(Response.of(200, mediaType(path), file).withHeaders(HEADERS));
+        byte[] content = path.equals(DashboardScript.PATH) ? DashboardScript.of(StaticFiles::find) : file;
+        return Pending.of(Response.of(200, mediaType(path), content).withHeaders(HEADERS));
     }
 
     private static String mediaType(String path) {

@@ -7,10 +7,10 @@ const HISTORY_MILLIS = 15 * 60_000;
 const MAX_HISTORY = 20_000;
 
 /** The events of the last 15 minutes, the oldest first. */
-export const history = [];
+const history = [];
 
 /** An answer that is no success, as the server's problem document says it. */
-export class Problem extends Error {
+class Problem extends Error {
   constructor(status, problem) {
     super(problem.detail ?? problem.title ?? `HTTP ${status}`);
     this.status = status;
@@ -23,31 +23,30 @@ export class Problem extends Error {
 let gapMillis = 0;
 
 /** The time by the server's clock, which has stamped the events. */
-export const serverNow = () => Date.now() + gapMillis;
+const serverNow = () => Date.now() + gapMillis;
 
 /** Notes the token's role from an answer of GET /cluster. The style sheet hides the elements whose data-needs is a higher one. */
-export function noteRole(status) {
+function noteRole(status) {
   document.documentElement.dataset.role = status.token_role ?? 'admin';
 }
 
 /** Whether the token may see messages, and the keys and values of caches. */
-export const mayRead = () => document.documentElement.dataset.role !== 'monitor';
+const mayRead = () => document.documentElement.dataset.role !== 'monitor';
 
 let askForToken = async () => null;
 
 /** Sets what asks the user for a token; it returns null if he gives none. */
-export const onUnauthorized = ask => { askForToken = ask; };
-
-function headers() {
-  const token = sessionStorage.getItem(TOKEN);
-  return token ? { Authorization: `Bearer ${token}` } : {};
-}
+const onUnauthorized = ask => { askForToken = ask; };
 
 async function send(path, options) {
-  const response = await fetch(path, { ...options, headers: { ...headers(), ...options?.headers }, cache: 'no-store' });
+  const sent = sessionStorage.getItem(TOKEN);
+  const headers = { ...(sent && { Authorization: `Bearer ${sent}` }), ...options?.headers };
+  const response = await fetch(path, { ...options, headers, cache: 'no-store' });
   const gap = Date.parse(response.headers.get('Date')) + 1_000 - Date.now();
   gapMillis = Math.abs(gap) > 5_000 ? gap : 0;
   if (response.status !== 401) return response;
+  // The user may have given a token while this request was under way.
+  if (sessionStorage.getItem(TOKEN) !== sent) return send(path, options);
   const token = await askForToken();
   if (!token) return response;
   sessionStorage.setItem(TOKEN, token);
@@ -62,12 +61,12 @@ async function json(path, options) {
   return body;
 }
 
-export const get = (path, signal) => json(path, { signal });
-export const post = (path, body = {}) => json(path, { method: 'POST', body: JSON.stringify(body), headers: { 'Content-Type': 'application/json' } });
-export const remove = path => json(path, { method: 'DELETE' });
+const get = (path, signal) => json(path, { signal });
+const post = (path, body = {}) => json(path, { method: 'POST', body: JSON.stringify(body), headers: { 'Content-Type': 'application/json' } });
+const remove = path => json(path, { method: 'DELETE' });
 
 /** Whether an optional route is there. */
-export async function exists(path) {
+async function exists(path) {
   try {
     return (await send(path, {})).ok;
   } catch {
@@ -76,22 +75,22 @@ export async function exists(path) {
 }
 
 /** A name as one segment of a path. */
-export const segment = name => encodeURIComponent(name);
+const segment = name => encodeURIComponent(name);
 
 /** The path of a queue. A browser resolves the segments . and .., so a request for such a queue would reach another route. */
-export function queuePath(name) {
+function queuePath(name) {
   if (name === '.' || name === '..') throw new Error(`A browser can't address the queue '${name}'`);
   return `queues/${segment(name)}`;
 }
 
 /** Calls the listener with every event {type, at_ms, node, …}; returns what ends that. */
-export function listen(listener) {
+function listen(listener) {
   listeners.add(listener);
   return () => listeners.delete(listener);
 }
 
 /** Calls the listener with "live" or "lost" whenever that changes. */
-export const onStream = listener => states.add(listener);
+const onStream = listener => states.add(listener);
 
 let seen = new Set();
 const tell = state => states.forEach(listener => listener(state));
@@ -138,7 +137,7 @@ async function read(stream) {
 }
 
 /** Reads the events of all nodes for as long as the page is open, and connects again after a loss. EventSource can't send a token. */
-export async function stream() {
+async function stream() {
   let pause = 250;
   for (;;) {
     try {
@@ -156,3 +155,5 @@ export async function stream() {
     pause = Math.min(5_000, pause * 2);
   }
 }
+
+module.exports = { history, Problem, serverNow, noteRole, mayRead, onUnauthorized, get, post, remove, exists, segment, queuePath, listen, onStream, stream };

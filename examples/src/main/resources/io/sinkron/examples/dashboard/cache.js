@@ -1,8 +1,8 @@
 // The size of each cache, and which node has a copy of which key in what state (MESI).
 
-import { get, post, remove, segment, noteRole, mayRead } from './api.js';
-import { h, show, number, count, shortened } from './dom.js';
-import { cacheTable, entryForm, keyText, openEntry } from './entries.js';
+const { get, post, remove, segment, noteRole, mayRead } = require('./api.js');
+const { h, show, number, count, shortened } = require('./dom.js');
+const { cacheTable, entryForm, keyText, openEntry } = require('./entries.js');
 
 const STATES = {
   M: ['Modified', 'written here; main memory may be older'],
@@ -131,7 +131,7 @@ function form() {
     h('button', { type: 'button', class: 'danger', 'data-needs': 'write', onclick: () => run(() => remove(path()), answer => answer.deleted ? 'Removed from the unnamed cache' : 'The unnamed cache has no such key') }, 'Remove'));
 }
 
-export default {
+module.exports = {
   name: 'cache',
   title: 'Caches',
   open(main, theFrame) {

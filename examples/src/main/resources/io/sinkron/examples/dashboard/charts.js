@@ -1,6 +1,6 @@
 // The depth and the rates of queues over time. The server keeps no history: the samples are those that this tab has taken.
 
-import { h, s, number } from './dom.js';
+const { h, s, number } = require('./dom.js');
 
 const SPANS_MINUTES = [1, 2, 5, 15];
 const KEPT_MILLIS = 15 * 60_000;
@@ -18,7 +18,7 @@ const RATES = { enqueued: 'sent', acked: 'acknowledged', dead: 'dead' };
  *
  * @param pairs the queues to add up, each as [now, before]. Rates come from each queue's own counters, so a queue that comes or goes makes no spike.
  */
-export function record(series, pairs, at, millis) {
+function record(series, pairs, at, millis) {
   const sum = value => pairs.reduce((total, [now, before]) => total + value(now, before), 0);
   const sample = { at };
   for (const name in DEPTHS) sample[name] = sum(now => now[name]);
@@ -30,9 +30,9 @@ export function record(series, pairs, at, millis) {
 }
 
 /** Whether enough time has passed for a rate that means something. */
-export const isDue = millis => millis >= LEAST_STEP_MILLIS;
+const isDue = millis => millis >= LEAST_STEP_MILLIS;
 
-export const perSecond = rate => `${rate >= 10 || Number.isInteger(rate) ? number(Math.round(rate)) : rate.toFixed(1)}/s`;
+const perSecond = rate => `${rate >= 10 || Number.isInteger(rate) ? number(Math.round(rate)) : rate.toFixed(1)}/s`;
 
 /** The least of 1, 2, 5, 10, 20, … that is not below the value. */
 function ceiling(value) {
@@ -60,4 +60,6 @@ function chart(title, series, lines, format) {
 }
 
 /** Returns the two charts of a series. */
-export const charts = series => series.length > 0 && h('div', { class: 'charts' }, chart('Depth', series, DEPTHS, number), chart('Rate', series, RATES, perSecond));
+const charts = series => series.length > 0 && h('div', { class: 'charts' }, chart('Depth', series, DEPTHS, number), chart('Rate', series, RATES, perSecond));
+
+module.exports = { record, isDue, perSecond, charts };

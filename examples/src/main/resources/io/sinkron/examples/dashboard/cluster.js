@@ -1,8 +1,8 @@
 // The nodes: what is wrong, who leads, who owns what, and what happened in the last 15 minutes.
 
-import { get, history, segment, post, serverNow } from './api.js';
-import { h, s, show, bytes, number, count, clock, shortened } from './dom.js';
-import { headline, missing } from './findings.js';
+const { get, history, segment, post, serverNow } = require('./api.js');
+const { h, s, show, bytes, number, count, clock, shortened } = require('./dom.js');
+const { headline, missing } = require('./findings.js');
 
 const SPAN_MILLIS = 15 * 60_000;
 /** How long the page waits for a part, so that a dead store doesn't hold up the rest. */
@@ -190,7 +190,7 @@ async function lead(id) {
   }
 }
 
-export default {
+module.exports = {
   name: 'cluster',
   title: 'Cluster',
   open(main, theFrame) {

@@ -1,6 +1,6 @@
 // A deadlock as a card: its ring, its sentence, and its text for a ticket.
 
-import { h, s, count, clock, copy, fitted, shortened } from './dom.js';
+const { h, s, count, clock, copy, fitted, shortened } = require('./dom.js');
 
 /** Owners in a ring; a longer cycle has one stop for the rest. The sentence names all. */
 const MAX_OWNERS = 12;
@@ -66,7 +66,7 @@ function ticket(at, cycle) {
  * @param deadlock as GET /locks-graph lists it; without at_ms if its owners still wait
  * @param label returns the name of an owner
  */
-export function deadlockCard({ at_ms: at, cycle: steps }, label) {
+function deadlockCard({ at_ms: at, cycle: steps }, label) {
   const cycle = steps.map(step => ({ ...step, name: step.label || label(step) }));
   const isRefused = at !== undefined;
   return h('article', { class: 'card deadlock' },
@@ -76,3 +76,5 @@ export function deadlockCard({ at_ms: at, cycle: steps }, label) {
     ring(cycle, isRefused),
     h('div', {}, sentence(cycle, isRefused), h('button', { class: 'small', onclick: event => copy(ticket(at, cycle), event.currentTarget) }, 'Copy for the ticket')));
 }
+
+module.exports = { deadlockCard };

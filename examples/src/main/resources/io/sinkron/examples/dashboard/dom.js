@@ -14,13 +14,13 @@ function fill(element, attributes, children) {
 }
 
 /** An HTML element. Children are elements or text; text is never parsed as HTML. */
-export const h = (tag, attributes, ...children) => fill(document.createElement(tag), attributes, children);
+const h = (tag, attributes, ...children) => fill(document.createElement(tag), attributes, children);
 
 /** The same in SVG. */
-export const s = (tag, attributes, ...children) => fill(document.createElementNS(SVG, tag), attributes, children);
+const s = (tag, attributes, ...children) => fill(document.createElementNS(SVG, tag), attributes, children);
 
 /** A duration in milliseconds, short: 350 ms, 12 s, 3 min 20 s, 2 h 5 min. */
-export function duration(millis) {
+function duration(millis) {
   if (millis < 1_000) return `${Math.max(0, Math.round(millis))} ms`;
   const seconds = Math.floor(millis / 1_000);
   if (seconds < 60) return `${seconds} s`;
@@ -31,7 +31,7 @@ export function duration(millis) {
 }
 
 /** The same in few letters, for drawings: 12 s, 3:20, 2:05 h. */
-export function brief(millis) {
+function brief(millis) {
   const seconds = Math.floor(millis / 1_000);
   const two = value => String(value).padStart(2, '0');
   if (seconds < 60) return `${seconds} s`;
@@ -40,7 +40,7 @@ export function brief(millis) {
 }
 
 /** A number of bytes: 812 B, 3.4 MiB. */
-export function bytes(count) {
+function bytes(count) {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   let value = count;
   let unit = 0;
@@ -52,13 +52,13 @@ export function bytes(count) {
 }
 
 /** A number with thin spaces between thousands. */
-export const number = value => String(value).replace(/\B(?=(\d{3})+$)/g, '\u202f');
+const number = value => String(value).replace(/\B(?=(\d{3})+$)/g, '\u202f');
 
 /** "1 owner", "3 owners". */
-export const count = (value, noun, plural = `${noun}s`) => `${number(value)} ${value === 1 ? noun : plural}`;
+const count = (value, noun, plural = `${noun}s`) => `${number(value)} ${value === 1 ? noun : plural}`;
 
 /** Cuts the middle out of long text, so that both ends stay readable. */
-export function shortened(text, length) {
+function shortened(text, length) {
   if (text.length <= length) return text;
   const letters = [...text];
   if (letters.length <= length) return text;
@@ -70,25 +70,25 @@ const ruler = document.createElement('canvas').getContext('2d');
 ruler.font = `500 12.5px ${getComputedStyle(document.documentElement).fontFamily}`;
 
 /** Shortens text until it is at most so many pixels wide in a drawing. */
-export function fitted(text, pixels) {
+function fitted(text, pixels) {
   let length = Math.min(text.length, Math.floor(pixels / 3));
   while (length > 2 && ruler.measureText(shortened(text, length)).width > pixels) length--;
   return shortened(text, length);
 }
 
 /** Buttons that turn pages, around a text; nothing if there is one page. A missing handler disables its button. */
-export const pager = (text, previous, next) => (previous || next) && h('div', { class: 'buttons pager' },
+const pager = (text, previous, next) => (previous || next) && h('div', { class: 'buttons pager' },
   h('button', { class: 'small', disabled: !previous, onclick: previous || null }, 'Previous'), h('span', { class: 'faint' }, text),
   h('button', { class: 'small', disabled: !next, onclick: next || null }, 'Next'));
 
 /** Local time of day with seconds. */
-export const clock = millis => new Date(millis).toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', second: '2-digit' });
+const clock = millis => new Date(millis).toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', second: '2-digit' });
 
 /**
  * Gives an element these children. Elements that are there already are changed, not replaced: the focus, the scroll position and a click that has begun stay where they are. In lists whose order
  * changes, the attribute data-key says which is which.
  */
-export function show(element, ...children) {
+function show(element, ...children) {
   const wanted = children.flat(Infinity).filter(child => child || child === 0).map(child => child instanceof Node ? child : document.createTextNode(child));
   const keyed = new Map([...element.children].filter(child => child.dataset.key).map(child => [child.dataset.key, child]));
   wanted.forEach((next, index) => {
@@ -122,7 +122,7 @@ function change(element, next) {
 }
 
 /** Copies text and says so on the button. */
-export async function copy(text, button) {
+async function copy(text, button) {
   const label = button.textContent;
   try {
     await navigator.clipboard.writeText(text);
@@ -137,3 +137,5 @@ export async function copy(text, button) {
   }
   setTimeout(() => { button.textContent = label; }, 1_500);
 }
+
+module.exports = { h, s, duration, brief, bytes, number, count, shortened, fitted, pager, clock, show, copy };

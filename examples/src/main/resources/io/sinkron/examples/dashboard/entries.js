@@ -1,7 +1,7 @@
 // The named caches of the applications: their sizes, one entry at a time, and the removal of either.
 
-import { get, remove, segment, mayRead } from './api.js';
-import { h, bytes, number, count, shortened } from './dom.js';
+const { get, remove, segment, mayRead } = require('./api.js');
+const { h, bytes, number, count, shortened } = require('./dom.js');
 
 /** A browser resolves the segments . and .., so a request with such a name would reach another route. */
 const isDots = name => name === '.' || name === '..';
@@ -18,10 +18,10 @@ function entryPath(cache, entry) {
 }
 
 /** How a key is shown. */
-export const keyText = entry => entry.key_base64 ? `base64:${entry.key_base64}` : entry.key;
+const keyText = entry => entry.key_base64 ? `base64:${entry.key_base64}` : entry.key;
 
 /** Opens the panel with an entry's value, from which it can be removed. */
-export async function openEntry(frame, cache, asked) {
+async function openEntry(frame, cache, asked) {
   const title = `${cache} › ${keyText(asked)}`;
   let entry;
   try {
@@ -55,7 +55,7 @@ async function empty(frame, cache) {
 }
 
 /** The form that finds an entry. A cache's name can be typed too, because not every cache is listed. */
-export function entryForm(frame) {
+function entryForm(frame) {
   const cache = h('input', { name: 'cache', placeholder: 'Cache', 'aria-label': 'Name of the cache', required: true, maxlength: 64 });
   const key = h('input', { name: 'entry', placeholder: 'Key', 'aria-label': 'Key of the entry', required: true, maxlength: 512 });
   return h('form', { class: 'inline', 'data-needs': 'read', onsubmit: event => { event.preventDefault(); openEntry(frame, cache.value, { key: key.value }); } },
@@ -63,7 +63,7 @@ export function entryForm(frame) {
 }
 
 /** The table of the caches in main memory, the largest first. A click on a name puts it into the form. */
-export function cacheTable(frame, caches, form) {
+function cacheTable(frame, caches, form) {
   const figure = text => h('td', { class: 'number' }, text);
   const choose = name => {
     form.elements.cache.value = name;
@@ -77,3 +77,5 @@ export function cacheTable(frame, caches, form) {
       figure(`${bytes(cache.loaded_bytes)}${cache.keeps_loaded ? ', kept' : ''}`), figure(number(cache.evictions)),
       h('td', { class: 'number' }, cache.name !== '' && h('button', { class: 'small danger', 'data-needs': 'admin', onclick: () => empty(frame, cache) }, 'Empty')))))));
 }
+
+module.exports = { keyText, openEntry, entryForm, cacheTable };

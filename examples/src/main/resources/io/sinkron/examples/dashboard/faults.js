@@ -1,7 +1,7 @@
 // Breaks nodes of the demo, so that one sees what the cluster does about it.
 
-import { get, post, segment } from './api.js';
-import { h, show } from './dom.js';
+const { get, post, segment } = require('./api.js');
+const { h, show } = require('./dom.js');
 
 const ACTIONS = {
   running: [['kill', 'Kill', 'as a power failure would'], ['isolate', 'Cut off', 'no message gets in or out'], ['pause', 'Pause', 'messages and disk stand still, as in a long garbage collection']],
@@ -16,7 +16,11 @@ let frame;
 /** The page comes from one of the nodes: when that one goes, the page moves to another. */
 async function run(node, action, title) {
   const answer = await frame.act(() => post(`demo/faults/${segment(node.id)}/${action}`), `${node.id}: ${title.toLowerCase()}`);
-  if (answer?.next && action === 'kill') setTimeout(() => location.replace(`${answer.next}#faults`), 400);
+  if (!answer?.next || action !== 'kill') return;
+  // All nodes are on one machine, and only the browser knows the name by which it reaches that machine.
+  const next = new URL('#faults', answer.next);
+  next.hostname = location.hostname;
+  setTimeout(() => location.replace(next), 400);
 }
 
 async function refresh() {
@@ -29,7 +33,7 @@ async function refresh() {
     }, title), h('span', { class: 'faint' }, meaning))))));
 }
 
-export default {
+module.exports = {
   name: 'faults',
   title: 'Break it',
   open(main, theFrame) {

@@ -1,19 +1,19 @@
 // What is wrong: the headline of the Cluster page, and a card for each finding.
 
-import { h, count, shortened } from './dom.js';
+const { h, count, shortened } = require('./dom.js');
 
 /** "a", "a and b", "a, b and c". */
-export const listed = words => words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
+const listed = words => words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
 const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** A finding for data that this page could not read. */
-export const missing = (what, problem, services) => ({
+const missing = (what, problem, services) => ({
   code: 'data-missing', severity: 'error', services, subject: what, nodes: [],
   message: `the ${what} can't be read: ${problem.message}`, action: 'Check the log of this node.',
 });
 
 /** The worst finding in a few words, for the header. Empty if there is none. */
-export function brief(findings) {
+function brief(findings) {
   if (!findings.length) return '';
   const stopped = ['locks', 'queues', 'caches'].filter(service => findings.some(each => each.severity === 'critical' && each.services.includes(service)));
   return stopped.length ? `${capital(listed(stopped))} are down` : count(findings.length, 'finding');
@@ -30,14 +30,14 @@ function title(status, report, findings) {
   return length === 1 ? `The cluster's one node is ${state}` : `${length === 2 ? 'Both' : `All ${length}`} nodes are ${state}`;
 }
 
-export const card = finding => h('li', { class: `card finding ${finding.severity}`, 'data-key': `${finding.code} ${finding.subject}` },
+const card = finding => h('li', { class: `card finding ${finding.severity}`, 'data-key': `${finding.code} ${finding.subject}` },
   h('p', { class: 'faint' }, h('b', { class: finding.severity }, capital(finding.severity)), ' ', h('code', {}, finding.code),
     ` · ${listed(finding.services)}`, finding.nodes.length > 0 && ` · at ${listed(finding.nodes)}`),
   h('p', {}, `${capital(finding.message)}.`),
   h('p', { class: 'faint' }, finding.action));
 
 /** The page's first section. The report is the answer of GET /findings, and the extra findings are the page's own. */
-export function headline(status, report, extra) {
+function headline(status, report, extra) {
   const rank = finding => ['critical', 'error', 'warning'].indexOf(finding.severity);
   const findings = [...report.findings, ...extra].sort((a, b) => rank(a) - rank(b));
   const unasked = report.not_asked.filter(id => status.members.some(member => member.id === id && member.live));
@@ -50,3 +50,5 @@ export function headline(status, report, extra) {
       unasked.length > 0 && ` The findings of ${listed(unasked)} are not shown: that needs an HTTP API of release 0.3.0 or later, at an address that this node can reach.`),
     findings.length > 0 && h('ul', { class: 'findings' }, findings.map(card))];
 }
+
+module.exports = { listed, missing, brief, card, headline };

@@ -1,8 +1,8 @@
 // The scheduled jobs. The cluster keeps no list of them, so this page joins last ticks, locks and findings by their names.
 
-import { get, segment, serverNow } from './api.js';
-import { h, show, count, number, duration, shortened, pager } from './dom.js';
-import { card, listed } from './findings.js';
+const { get, segment, serverNow } = require('./api.js');
+const { h, show, count, number, duration, shortened, pager } = require('./dom.js');
+const { card, listed } = require('./findings.js');
 
 const ROWS = 25;
 const MAX_TICKS = 1_000;
@@ -87,7 +87,7 @@ function search(event) {
   frame.refresh();
 }
 
-export default {
+module.exports = {
   name: 'jobs',
   title: 'Jobs',
   open(main, theFrame) {

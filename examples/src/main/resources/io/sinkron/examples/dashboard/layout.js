@@ -1,11 +1,11 @@
 // Places owners and locks of the wait-for graph in columns. Pure: no DOM.
 
 /** Waiters drawn for one lock; the others are one node together. */
-export const MAX_WAITERS = 6;
+const MAX_WAITERS = 6;
 /** Locks drawn; the summary counts all. */
-export const MAX_LOCKS = 60;
+const MAX_LOCKS = 60;
 
-export const ownerId = owner => `${owner.session}/${owner.owner}`;
+const ownerId = owner => `${owner.session}/${owner.owner}`;
 
 /**
  * Builds the graph: an edge from each waiting owner to the lock, one from the lock to each owner that holds it.
@@ -13,7 +13,7 @@ export const ownerId = owner => `${owner.session}/${owner.owner}`;
  * @param locks as GET /locks/{name} answers, those with waiters
  * @returns {{nodes: Map, edges: Array}} nodes {id, kind: 'owner' | 'lock' | 'more', …}, edges {from, to, kind: 'waits' | 'holds', mode, isCycle}
  */
-export function graph(locks) {
+function graph(locks) {
   const nodes = new Map();
   const edges = [];
   const owner = view => {
@@ -88,7 +88,7 @@ function layers({ nodes, edges }) {
  * @param space the width that there is; columns become narrower to fit, but stay readable
  * @returns {{nodes, edges, width, height}}
  */
-export function place(locks, { space = 1_200, height: row = 44 } = {}) {
+function place(locks, { space = 1_200, height: row = 44 } = {}) {
   const { nodes, edges } = graph(locks);
   const layer = layers({ nodes, edges });
   const columns = [];
@@ -120,7 +120,7 @@ export function place(locks, { space = 1_200, height: row = 44 } = {}) {
 }
 
 /** Returns cycles of owners that wait for each other and share no owner, each as its edges. */
-export function cycles(edges) {
+function cycles(edges) {
   const next = new Map();
   for (const edge of edges) {
     if (!next.has(ownerId(edge.from))) next.set(ownerId(edge.from), []);
@@ -156,7 +156,7 @@ export function cycles(edges) {
 }
 
 /** For each owner that waits for nothing: how many owners wait for it, directly or through others. The greatest first. */
-export function blockers(edges) {
+function blockers(edges) {
   const waitsFor = new Map();
   const waiting = new Set();
   for (const { from, to } of edges) {
@@ -183,3 +183,5 @@ export function blockers(edges) {
   }
   return result.sort((a, b) => b.blocked - a.blocked);
 }
+
+module.exports = { MAX_WAITERS, MAX_LOCKS, ownerId, graph, place, cycles, blockers };

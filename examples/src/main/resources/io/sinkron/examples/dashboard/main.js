@@ -1,19 +1,30 @@
 // The frame around the pages: navigation, status, token, theme, details and notices.
 
-import { get, onStream, onUnauthorized, exists, stream, listen, noteRole } from './api.js';
-import { h, show, count, shortened } from './dom.js';
-import { brief } from './findings.js';
-import waits from './waits.js';
-import cluster from './cluster.js';
-import queues from './queues.js';
-import cache from './cache.js';
-import jobs from './jobs.js';
-import faults from './faults.js';
+const { get, onStream, onUnauthorized, exists, stream, listen, noteRole } = require('./api.js');
+const { h, show, count, shortened } = require('./dom.js');
+const { brief } = require('./findings.js');
+const waits = require('./waits.js');
+const cluster = require('./cluster.js');
+const queues = require('./queues.js');
+const cache = require('./cache.js');
+const jobs = require('./jobs.js');
+const faults = require('./faults.js');
 
 const pages = [waits, cluster, queues, cache, jobs];
-const main = document.getElementById('page');
-const details = document.getElementById('details');
-const dialog = document.getElementById('dialog');
+const main = h('main', { id: 'page', tabindex: -1 });
+const details = h('aside', { id: 'details', hidden: true, 'aria-label': 'Details' });
+document.body.replaceChildren(
+  h('a', { class: 'skip', href: '#page' }, 'Skip to the page'),
+  h('header', {},
+    h('a', { class: 'brand', href: '#waits', 'aria-label': 'Sinkron: waits' }, h('img', { src: 'icon.svg', alt: '', width: 22, height: 22 }), 'Sinkron'),
+    h('nav', { 'aria-label': 'Pages' }),
+    h('div', { class: 'status', role: 'status' }),
+    h('button', { class: 'quiet', id: 'theme', title: 'Switch between light and dark (t)', 'aria-label': 'Switch between light and dark' }, '◐')),
+  h('div', { id: 'banner', role: 'alert' }),
+  main,
+  details,
+  h('div', { id: 'notices', role: 'log', 'aria-live': 'polite' }));
+
 const REFRESH_MILLIS = 1_000;
 const SOON_MILLIS = 400;
 
@@ -35,13 +46,8 @@ const frame = {
   },
   /** Asks before something is changed; resolves to whether the user agrees. */
   confirm(title, text, action) {
-    return new Promise(resolve => {
-      const close = answer => { dialog.close(); resolve(answer); };
-      show(dialog, h('h2', {}, title), h('p', {}, text), h('div', { class: 'buttons' },
-        h('button', { onclick: () => close(false) }, 'Go back'), h('button', { class: 'danger', onclick: () => close(true) }, action)));
-      dialog.oncancel = () => resolve(false);
-      dialog.showModal();
-    });
+    return ask(answer => [h('h2', {}, title), h('p', {}, text), h('div', { class: 'buttons' },
+      h('button', { onclick: () => answer(false) }, 'Go back'), h('button', { class: 'danger', onclick: () => answer(true) }, action))]).then(Boolean);
   },
   notice(text, isError = false) {
     const notice = h('p', { class: isError ? 'error' : '' }, text);
@@ -62,15 +68,31 @@ const frame = {
   },
 };
 
-onUnauthorized(() => new Promise(resolve => {
-  if (dialog.open) return resolve(null);
-  const input = h('input', { type: 'password', autocomplete: 'current-password', required: true, 'aria-label': 'Token' });
-  const form = h('form', { method: 'dialog', onsubmit: () => resolve(input.value.trim()) },
+/** Shows a question, and resolves to its answer, or to null after Escape. Each question has a dialog of its own, so it inherits no input from an earlier one. */
+function ask(content) {
+  return new Promise(resolve => {
+    const dialog = h('dialog', { onclose: () => answer(null) }, content(answer));
+    function answer(value) {
+      dialog.close();
+      dialog.remove();
+      resolve(value);
+    }
+    document.body.append(dialog);
+    dialog.showModal();
+  });
+}
+
+/** What a header can hold. With any other character in the token, the browser would send no further request. */
+const TOKEN_PATTERN = String.raw`\s*[\x21-\x7E\xA1-\xFF]+\s*`;
+
+onUnauthorized(async () => document.querySelector('dialog') ? null : ask(answer => {
+  const input = h('input', { type: 'password', autocomplete: 'current-password', required: true, pattern: TOKEN_PATTERN, title: 'The token alone, without its role or quotes', 'aria-label': 'Token' });
+  const onsubmit = event => {
+    event.preventDefault();
+    answer(input.value.trim());
+  };
+  return h('form', { onsubmit },
     h('h2', {}, 'This server asks for a token'), h('p', {}, 'It is kept until this tab is closed.'), input, h('div', { class: 'buttons' }, h('button', {}, 'Use it')));
-  dialog.oncancel = () => resolve(null);
-  show(dialog, form);
-  dialog.showModal();
-  return undefined;
 }));
 
 // One refresh at a time. Events ask for one at once; without events there is one a second while the tab is visible.
@@ -192,9 +214,10 @@ document.addEventListener('visibilitychange', () => document.hidden || refresh()
 showNavigation();
 navigate();
 stream();
-if (await exists('demo/faults')) {
+exists('demo/faults').then(isDemo => {
+  if (!isDemo) return;
   pages.push(faults);
   showNavigation();
   if (location.hash === '#faults') navigate();
   else document.querySelector(`nav a[href="#${current.name}"]`)?.setAttribute('aria-current', 'page');
-}
+});

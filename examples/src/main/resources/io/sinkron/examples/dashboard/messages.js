@@ -1,7 +1,7 @@
 // The panel with the messages or the dead letters of a queue, page by page.
 
-import { get, post, remove, segment, queuePath } from './api.js';
-import { h, show, count, number, shortened, pager } from './dom.js';
+const { get, post, remove, segment, queuePath } = require('./api.js');
+const { h, show, count, number, shortened, pager } = require('./dom.js');
 
 const PAGE = 50;
 /** The most ids that one redrive takes. */
@@ -69,7 +69,7 @@ function line(message, isSelectable) {
  *
  * @param view ready, delayed, in_flight or dead
  */
-export function openMessages(frame, name, view) {
+function openMessages(frame, name, view) {
   const views = h('div', { class: 'buttons left' });
   const about = h('p', { class: 'about faint' });
   const list = h('div', { oninput: showActions });
@@ -149,3 +149,5 @@ export function openMessages(frame, name, view) {
   frame.details(name, views, about, list, h('div', { class: 'footer' }, pages, actions));
   load(view, cursors);
 }
+
+module.exports = { openMessages };

@@ -1,9 +1,9 @@
 // How messages flow through each queue.
 
-import { get, post, remove, segment, queuePath, mayRead } from './api.js';
-import { h, s, show, duration, number, count, shortened, pager } from './dom.js';
-import { charts, record, isDue, perSecond } from './charts.js';
-import { openMessages } from './messages.js';
+const { get, post, remove, segment, queuePath, mayRead } = require('./api.js');
+const { h, s, show, duration, number, count, shortened, pager } = require('./dom.js');
+const { charts, record, isDue, perSecond } = require('./charts.js');
+const { openMessages } = require('./messages.js');
 
 const PAGE = 12;
 /** Queues whose samples are kept: those that were shown last. */
@@ -184,7 +184,7 @@ function search(text) {
   page = 0;
 }
 
-export default {
+module.exports = {
   name: 'queues',
   title: 'Queues',
   open(main, theFrame, name) {

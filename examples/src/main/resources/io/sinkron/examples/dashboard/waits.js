@@ -1,9 +1,9 @@
 // Who waits for whom, and why.
 
-import { get, remove, segment } from './api.js';
-import { h, s, show, duration, brief, count, shortened, fitted, number } from './dom.js';
-import { place, graph, blockers, cycles, ownerId, MAX_LOCKS } from './layout.js';
-import { deadlockCard } from './deadlocks.js';
+const { get, remove, segment } = require('./api.js');
+const { h, s, show, duration, brief, count, shortened, fitted, number } = require('./dom.js');
+const { place, graph, blockers, cycles, ownerId, MAX_LOCKS } = require('./layout.js');
+const { deadlockCard } = require('./deadlocks.js');
 
 const HEIGHT = 30;
 const MAX_DEADLOCKS = 12;
@@ -194,7 +194,7 @@ async function refresh() {
   show(box.querySelector('.rest'), all.next ? 'There are more: narrow them down by a prefix.' : !all.locks.length && 'No lock is held.');
 }
 
-export default {
+module.exports = {
   name: 'waits',
   title: 'Waits',
   open(main, theFrame) {

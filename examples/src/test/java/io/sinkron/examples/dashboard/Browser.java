@@ -25,6 +25,11 @@ import java.util.concurrent.Callable;
 
 /** A real browser without a window, driven through WebDriver. Not thread-safe. */
 final class Browser {
+    /** WebDriver's codes of two keys. */
+    static final String ENTER = "\uE007";
+
+    static final String ESCAPE = "\uE00C";
+
     private static final List<String> NAMES = List.of("chromium", "chromium-browser", "google-chrome");
     private static final Duration PATIENCE = Duration.ofSeconds(40);
     private static final long POLL_MILLIS = 50;
@@ -80,6 +85,11 @@ final class Browser {
                 "--no-sandbox",
                 "--disable-gpu",
                 "--disable-dev-shm-usage",
+                "--disable-quic",
+                "--no-first-run",
+                "--disable-background-networking",
+                "--disable-component-update",
+                "--disable-sync",
                 "--hide-scrollbars",
                 "--user-data-dir=" + directory.resolve("profile"));
         Map<String, Object> wanted = Map.of(
@@ -131,6 +141,12 @@ final class Browser {
         JsonNode element = evaluate(find, selector, text);
         evaluate("arguments[0].scrollIntoView({block: 'center'})", element);
         post("/element/" + element.elements().next().asText() + "/click", Map.of());
+    }
+
+    /** Presses keys in the element that has the focus. */
+    void press(String keys) throws Exception {
+        JsonNode focus = evaluate("document.activeElement");
+        post("/element/" + focus.elements().next().asText() + "/value", Map.of("text", keys));
     }
 
     /** Returns what scripts have thrown and the page's policy has refused since the last call. */

@@ -557,6 +557,45 @@ class DashboardTest {
         }
     }
 
+    @Test
+    void theRightTokenIsTakenAfterAWrongOneAndAfterEscape(@TempDir Path own) throws Exception {
+        try (TokenServers servers = new TokenServers(1, own, TokenServers.EACH_ROLE)) {
+            browser.open(servers.url(0) + "/?theme=light#cluster", WIDE);
+            answer("wrong" + Browser.ENTER);
+            answer(Browser.ESCAPE);
+            // No header can hold these quotes, so the dialog must keep them: each later request would fail.
+            browser.awaitText("dialog[open]", "asks for a token");
+            browser.press("\u201cread\u201d" + Browser.ENTER);
+            assertEquals(1, browser.texts("dialog[open] input:invalid").size());
+            answer(Browser.ESCAPE);
+            answer(" read " + Browser.ENTER);
+            browser.awaitText(".status", "role read");
+            browser.awaitText("h1", "one node");
+            assertEquals(List.of(), browser.texts("dialog[open]"));
+            open("waits", WIDE, "h1", "");
+        }
+    }
+
+    private static void answer(String keys) throws Exception {
+        browser.awaitText("dialog[open]", "asks for a token");
+        browser.press(keys);
+    }
+
+    @Test
+    void theDashboardLoadsThroughAProxyThatAlternatesBetweenTwoReleases(@TempDir Path own) throws Exception {
+        try (MixedReleases proxy = new MixedReleases(nodes.node(0).url(), own)) {
+            for (boolean isPageOfLaterRelease : new boolean[] {false, true}) {
+                proxy.beginWith(isPageOfLaterRelease);
+                browser.open(proxy.url() + "/#cluster", WIDE);
+                browser.awaitText(".status", "asked n1");
+                browser.awaitText("td", "follower");
+                go("jobs", "h1", "job");
+                noScriptHasFailed();
+            }
+            open("waits", WIDE, "h1", "");
+        }
+    }
+
     private static List<String> visibleActions() throws Exception {
         List<String> texts = new ArrayList<>();
         browser.evaluate("all('button:not(.link, .quiet, .first, .next)').filter(each => each.checkVisibility())"

@@ -1,0 +1,62 @@
+package io.sinkron.examples.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayOutputStream;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Packs the dashboard's modules into one script. If the browser fetched them one by one, a load balancer could hand it
+ * modules of two releases during a rolling upgrade, and those don't fit together.
+ *
+ * <p>The modules are in the CommonJS format, with {@code require} and {@code module.exports}. So each one goes into the
+ * script unchanged, as the body of a function, and the page needs no inline script that a proxy's policy could forbid.
+ */
+@NullMarked
+final class DashboardScript {
+    /** Where the script is served. The pages of all releases ask for this path. */
+    static final String PATH = "/main.js";
+
+    /** Each module comes after those that it requires. */
+    static final List<String> MODULES = List.of(
+            "dom.js",
+            "api.js",
+            "findings.js",
+            "layout.js",
+            "deadlocks.js",
+            "waits.js",
+            "cluster.js",
+            "charts.js",
+            "messages.js",
+            "queues.js",
+            "entries.js",
+            "cache.js",
+            "jobs.js",
+            "faults.js",
+            "main.js");
+
+    private static final String LOADER = """
+            const modules = new Map();
+            function define(name, body) {
+              const module = { exports: {} };
+              body(module, required => modules.get(required).exports);
+              modules.set(name, module);
+            }
+            """;
+
+    private DashboardScript() {}
+
+    /** Returns the script. {@code files} gives the content for a path such as {@code /dom.js}. */
+    static byte[] of(Function<String, byte[]> files) {
+        ByteArrayOutputStream script = new ByteArrayOutputStream();
+        script.writeBytes(LOADER.getBytes(UTF_8));
+        for (String module : MODULES) {
+            script.writeBytes(("\ndefine('./" + module + "', (module, require) => {\n").getBytes(UTF_8));
+            script.writeBytes(files.apply("/" + module));
+            script.writeBytes("\n});\n".getBytes(UTF_8));
+        }
+        return script.toByteArray();
+    }
+}
