@@ -80,6 +80,8 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      * that is put while the loader runs wins over the loaded one.
      *
      * <p>The loader runs on the calling thread, so it sees that thread's transaction, security context and locks. That fits Spring's {@code Cache.get(key, Callable)}.
+     * Its result is cached immediately for all nodes, even if that transaction has not committed, or reads from an old snapshot. So let the loader read committed data,
+     * or {@link #remove} the key when the transaction has ended.
      *
      * <p>An interrupt of that thread fails this call alone, and a waiting reader calls its own loader. A loader that throws
      * or returns null counts as interrupted if the thread's interrupt flag is set, or an {@link InterruptedException} is
@@ -278,7 +280,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
 
     /**
      * Atomically computes a key's new value from its current one. The function runs on the cache's {@linkplain CacheConfig.Builder#executor executor}, while this node owns the key
-     * exclusively: other writers of the key, and readers at other nodes, wait for it. Absent keys aren't loaded.
+     * exclusively: other writers of the key, and readers at other nodes, wait for it. Absent keys aren't loaded, which matters in a cache with a {@link CacheWriter}.
      *
      * <p>The node owns the key for one second at most. If the function takes longer and another write came in between, it runs
      * again, until the call's timeout. So it should be quick and free of side effects. It may use this and other caches, but must not write or load its own key.
@@ -345,7 +347,8 @@ public interface CoherentCache<K, V> extends AutoCloseable {
             K key, BiFunction<? super K, ? super V, ? extends V> function, PutOptions how, CallOptions options);
 
     /**
-     * Writes a value if the key is absent; otherwise combines both values, as {@link #compute}.
+     * Writes a value if the key is absent; otherwise combines both values, as {@link #compute}. An absent key isn't loaded, so with a {@link CacheWriter} the given
+     * value overwrites whatever the store has.
      *
      * @param function gets the present value and the given one; returns the new value, null to remove the key
      * @param key encodes to 1 to 512 bytes

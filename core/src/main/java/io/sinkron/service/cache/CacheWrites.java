@@ -39,6 +39,8 @@ import java.util.function.UnaryOperator;
  * operation ends with what makes its result there. Thread-safe.
  */
 final class CacheWrites<K, V> {
+    private static final String REMOVE = "remove";
+
     private final CacheParts<K, V> parts;
     private final Optional<WriteThrough<K, V>> through;
     private final CacheReads<K, V> reads;
@@ -139,7 +141,7 @@ final class CacheWrites<K, V> {
                 call,
                 key,
                 PutOptions.DEFAULT,
-                "remove",
+                REMOVE,
                 ifVersion,
                 removing,
                 ifVersion < 0,
@@ -274,10 +276,20 @@ final class CacheWrites<K, V> {
             CompletableFuture<Updated> done = answer instanceof TakenBack first
                     ? redo(call, labelled, update, first, ttlMillis(how))
                     : CompletableFuture.completedFuture(Refusals.expect(answer, Updated.class));
-            return done.thenCompose(updated -> afterwards(
-                    how.isLoaded() ? Optional.empty() : through(call, labelled, updated, isRemoval),
-                    () -> result.apply(updated)));
+            return done.thenCompose(updated -> {
+                if (!how.isLoaded() && !operation.equals(REMOVE) && wasAbsent(updated)) {
+                    through.ifPresent(store -> store.foundAbsent(operation));
+                }
+                return afterwards(
+                        how.isLoaded() ? Optional.empty() : through(call, labelled, updated, isRemoval),
+                        () -> result.apply(updated));
+            });
         }));
+    }
+
+    private static boolean wasAbsent(Updated updated) {
+        return updated.effect() == Effect.CREATED
+                || (updated.effect() == Effect.KEPT && updated.value().isEmpty());
     }
 
     /**

@@ -7,6 +7,7 @@ import io.sinkron.cache.CacheWriter;
 import io.sinkron.cache.WriterFailedException;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.machine.cache.CacheAnswer.BeingLoaded;
+import io.sinkron.machine.cache.CacheAnswer.ClaimLost;
 import io.sinkron.machine.cache.CacheAnswer.Claimed;
 import io.sinkron.machine.cache.CacheAnswer.Outdated;
 import io.sinkron.machine.cache.CacheAnswer.Updated;
@@ -22,21 +23,30 @@ import io.sinkron.service.Refusals;
 import io.sinkron.service.cache.EntryFormat.Labelled;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Passes writes to the user's own store, after the cache has them and before the call returns.
  *
  * <p>The race is a load between the two steps: it reads the store before the write, and would cache the old value if the cache's new one is gone by then. So a removal
  * holds the key's claim while the store removes, which makes loads wait. After each call of the writer the key is <em>settled</em>: a loaded value, or one being loaded,
- * is dropped and loaded again. A value that was put stays. Thread-safe.
+ * is dropped and loaded again. A value that was put stays.
+ *
+ * <p>The removal and its claim are two requests, so a load can come between them, and an update of the loaded value
+ * stays like any other put. Closing that gap needs a change that removes and claims in one step, which a client can't
+ * send. Thread-safe.
  */
 @NullMarked
 @SuppressWarnings("FutureReturnValueIgnored") // thenCompose takes the futures that handle returns
 final class WriteThrough<K, V> {
+    private static final Logger LOG = LoggerFactory.getLogger(WriteThrough.class);
+
     private static final Duration CLAIM_MARGIN = Duration.ofSeconds(2);
 
     /** How many loads a removal throws away before it does without the claim. */
@@ -44,10 +54,27 @@ final class WriteThrough<K, V> {
 
     private final CacheParts<K, V> parts;
     private final CacheWriter<K, V> writer;
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     WriteThrough(CacheParts<K, V> parts, CacheWriter<K, V> writer) {
         this.parts = parts;
         this.writer = writer;
+    }
+
+    /**
+     * Warns, once, that an update has found its key absent. With a loader, the application probably expects the update to
+     * start from the store's value.
+     */
+    void foundAbsent(String operation) {
+        if (parts.config().loader().isPresent() && !hasWarned.getAndSet(true)) {
+            LOG.warn(
+                    "{} found its key absent in the cache '{}', which has a loader and a writer. Updates don't call the"
+                            + " loader, so they can ignore or overwrite a value that only your database has, for example"
+                            + " after an expiry. If that matters, read with getEntry and write with replaceIfVersion."
+                            + " This warning is logged once",
+                    operation,
+                    parts.config().name());
+        }
     }
 
     /**
@@ -119,9 +146,7 @@ final class WriteThrough<K, V> {
             Operation<?> caller, Labelled<K> key, Bytes line, long version, boolean isClaim) {
         return call(caller, () -> writer.delete(key.key(), version))
                 .handle((done, error) -> {
-                    CompletableFuture<?> last = isClaim
-                            ? parts.lines().ask(ownCall(), new Unclaim(line, version), Function.identity())
-                            : settle(line);
+                    CompletableFuture<?> last = isClaim ? unclaim(line, version) : settle(line);
                     return settled(line, last).handle((settled, unsettled) -> {
                         if (error != null) {
                             throw failed(key, version, true, error);
@@ -130,6 +155,17 @@ final class WriteThrough<K, V> {
                     });
                 })
                 .thenCompose(Function.identity());
+    }
+
+    /**
+     * Releases a removal's claim. Another write of the key may have ended the claim early, and a load may then have
+     * brought the value that the store was about to remove.
+     */
+    private CompletableFuture<?> unclaim(Bytes line, long version) {
+        return parts.lines()
+                .ask(ownCall(), new Unclaim(line, version), Function.identity())
+                .thenCompose(
+                        answer -> answer instanceof ClaimLost ? settle(line) : CompletableFuture.completedFuture(null));
     }
 
     /** The store has it, but what the cache has is not known: perhaps what a load has brought from before. */

@@ -38,6 +38,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Writing through to a store of the user's own, which the loader reads. */
 @Timeout(30)
@@ -152,6 +154,43 @@ class WriterTest {
         assertTrue(removal.join());
         assertEquals(Optional.empty(), read.join());
         assertEquals(Optional.empty(), caches.get(2).get("k"));
+    }
+
+    /** The end of a write throws away the claim that it finds, and can't tell a removal's claim from a load's. */
+    @ParameterizedTest
+    @ValueSource(strings = {"remove", "compute"})
+    void aValueThatIsLoadedAfterARemovalHasLostItsClaimIsThrownAway(String removing) throws Exception {
+        List<CoherentCache<String, Long>> caches = caches();
+        store.seed("k", 1);
+        CountDownLatch mayWrite = new CountDownLatch(1);
+        CountDownLatch isWriting = holdTheWriterUntil(mayWrite);
+        CompletableFuture<Long> put = caches.get(0).putAsync("k", 2L, PutOptions.DEFAULT, PATIENT);
+        isWriting.await();
+
+        CountDownLatch mayRemove = new CountDownLatch(1);
+        CountDownLatch isRemoving = holdTheWriterUntil(mayRemove);
+        CompletableFuture<?> removal = removing.equals("remove")
+                ? caches.get(1).removeAsync("k", PATIENT)
+                : caches.get(1).computeAsync("k", (key, old) -> null, PutOptions.DEFAULT, PATIENT);
+        isRemoving.await();
+        mayWrite.countDown();
+        put.join();
+        assertEquals(Optional.of(2L), caches.get(2).get("k"), "loaded while the store still has it");
+
+        mayRemove.countDown();
+        removal.join();
+        assertNull(store.value("k"));
+        caches.forEach(cache -> assertEquals(Optional.empty(), cache.get("k")));
+    }
+
+    /** Returns a latch that opens when the next call of the writer has begun. */
+    private CountDownLatch holdTheWriterUntil(CountDownLatch mayContinue) {
+        CountDownLatch hasBegun = new CountDownLatch(1);
+        store.beforeWrite = key -> {
+            hasBegun.countDown();
+            mayContinue.await();
+        };
+        return hasBegun;
     }
 
     @Test
