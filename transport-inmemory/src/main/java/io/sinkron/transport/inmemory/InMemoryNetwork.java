@@ -41,6 +41,7 @@ public final class InMemoryNetwork {
     private final long departureGraceNanos;
     private final Map<NodeId, InMemoryTransport> listening = new ConcurrentHashMap<>();
     private final Set<Connections> connected = ConcurrentHashMap.newKeySet();
+    private final Set<NodeId> known = ConcurrentHashMap.newKeySet();
     private final Set<Link> cut = ConcurrentHashMap.newKeySet();
     private final Map<NodeId, CountDownLatch> paused = new ConcurrentHashMap<>();
     private final AtomicLong dropped = new AtomicLong();
@@ -73,7 +74,13 @@ public final class InMemoryNetwork {
      * @return the transport, to be given to the node's builder
      */
     public InMemoryTransport transport(NodeId node) {
-        return new InMemoryTransport(this, Objects.requireNonNull(node, "node"));
+        known.add(Objects.requireNonNull(node, "node"));
+        return new InMemoryTransport(this, node);
+    }
+
+    /** Whether this network has made a transport for the node, even one that has been closed. */
+    boolean knows(NodeId node) {
+        return known.contains(node);
     }
 
     /**
@@ -145,6 +152,11 @@ public final class InMemoryNetwork {
         if (pause != null) {
             pause.countDown();
         }
+    }
+
+    /** Ends all pauses. */
+    void resumeAll() {
+        paused.keySet().forEach(this::resume);
     }
 
     /** Called by the node's thread at the end of each turn. */

@@ -248,10 +248,11 @@ public final class TestCluster implements AutoCloseable {
     /**
      * Loses all messages to and from a node until {@link #heal}.
      *
-     * @param name one of {@link #names} or {@link #clients}
+     * @param name one of {@link #names} or {@link #clients}, or a node that has a transport from {@link #network}
+     * @throws IllegalArgumentException if there is no such node
      */
     public void isolate(String name) {
-        NodeId node = NodeId.of(name);
+        NodeId node = requireKnown(name);
         for (String other : all()) {
             if (!other.equals(name)) {
                 network.partition(List.of(node), List.of(NodeId.of(other)));
@@ -262,16 +263,25 @@ public final class TestCluster implements AutoCloseable {
     /**
      * Stops a node's thread until {@link #heal}, as a long garbage collection or a suspended machine does.
      *
-     * @param name one of {@link #names} or {@link #clients}
+     * @param name one of {@link #names} or {@link #clients}, or a node that has a transport from {@link #network}
+     * @throws IllegalArgumentException if there is no such node
      */
     public void pause(String name) {
-        network.pause(NodeId.of(name));
+        network.pause(requireKnown(name));
+    }
+
+    private NodeId requireKnown(String name) {
+        NodeId node = NodeId.of(name);
+        if (!network.knows(node)) {
+            throw new IllegalArgumentException("there is no node '" + name + "'; the cluster's nodes are " + all());
+        }
+        return node;
     }
 
     /** Ends all partitions and pauses. */
     public void heal() {
         network.heal();
-        all().forEach(name -> network.resume(NodeId.of(name)));
+        network.resumeAll();
     }
 
     /** Heals the network and restarts all killed nodes. */
