@@ -73,6 +73,9 @@ public final class Limits {
     /** The longest reason of a failed delivery. */
     public static final int MAX_REASON_BYTES = 1_024;
 
+    /** What is kept of a reason while the replicated state exceeds its budget. */
+    public static final int SHORT_REASON_BYTES = 40;
+
     /** The highest priority of a message. */
     public static final int MAX_PRIORITY = 9;
 

@@ -34,6 +34,7 @@ import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.StoredSnapshot;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -153,6 +154,65 @@ class StateBudgetTest {
         long close = group.call(N1, new LockCommand.CloseSession("s"));
         assertInstanceOf(LockAnswer.Done.class, group.answer(close).orElseThrow());
         assertAlike(group);
+    }
+
+    @Test
+    void reasonsAreCutToWholeCharactersOnlyWhileTheStateExceedsTheBudget() {
+        NodeGroup group = group();
+        operate(group, N1, "q", new QueueOp.Configure(QueueSettings.defaults().deadLetterQueue("dead")));
+        operate(group, N1, "dead", new QueueOp.Configure(QueueSettings.defaults()));
+        String reason = "x" + "\ud83d\ude00".repeat(250);
+        String cut = "x" + "\ud83d\ude00".repeat(9);
+        int sent = 0;
+        while (enqueueSmall(group) instanceof QueueAnswer.Enqueued) {
+            sent++;
+        }
+
+        List<String> expected = new ArrayList<>();
+        for (int i = 0; i < sent; i++) {
+            expected.add(group.node(N1).status().state().bytes() > SMALLEST ? cut : reason);
+            reject(group, reason);
+        }
+        assertEquals(List.of(reason, cut), expected.stream().distinct().toList());
+        assertAlike(group);
+        assertEquals(expected, takeReasons(group));
+
+        enqueueSmall(group);
+        reject(group, reason);
+        assertEquals(List.of(reason), takeReasons(group));
+    }
+
+    private Answer enqueueSmall(NodeGroup group) {
+        NewMessage message =
+                new NewMessage(Bytes.wrap(new byte[2_000]), Map.of(), 0, 0, 0, Optional.empty(), Optional.empty());
+        return operate(
+                group, N1, "q", new QueueOp.Enqueue(List.of(message), Optional.empty(), Bytes.utf8("" + ++nonce)));
+    }
+
+    private static List<QueueAnswer.Delivery> receive(NodeGroup group, String queue, int most) {
+        Answer answer = group.answer(group.queue(N1, queue, new QueueRequest.Dequeue(most, 0, 0, ""), SECOND))
+                .orElseThrow();
+        return assertInstanceOf(QueueAnswer.Received.class, answer).deliveries();
+    }
+
+    private static void reject(NodeGroup group, String reason) {
+        String receipt = receive(group, "q", 1).get(0).receipt();
+        operate(group, N1, "q", new QueueOp.Nack(List.of(receipt), 0, true, reason));
+        group.advance(SECOND);
+    }
+
+    private static List<String> takeReasons(NodeGroup group) {
+        List<QueueAnswer.Delivery> letters = receive(group, "dead", 100);
+        operate(
+                group,
+                N1,
+                "dead",
+                new QueueOp.Ack(
+                        letters.stream().map(QueueAnswer.Delivery::receipt).toList()));
+        group.advance(SECOND);
+        return letters.stream()
+                .map(letter -> letter.headers().get("sinkron-dead-reason"))
+                .toList();
     }
 
     private static Answer acquire(NodeGroup group, int lock) {

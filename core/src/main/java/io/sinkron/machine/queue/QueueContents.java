@@ -283,11 +283,11 @@ final class QueueContents {
 
     /**
      * Returns the headers for a new message: those of the previous one if they are equal. Dead letters gain headers even
-     * in a full state, and mostly the same.
+     * in a full state, so theirs are also held compactly.
      */
     Map<String, String> shared(Map<String, String> headers) {
         if (!headers.equals(lastHeaders)) {
-            lastHeaders = headers;
+            lastHeaders = DeadLetterHeaders.compact(headers, lastHeaders);
         }
         return lastHeaders;
     }
@@ -731,8 +731,8 @@ final class QueueContents {
      * {@link QueueTable} has the rules.
      */
     static final class MovingMessages {
-        static final String DEAD_REASON = "sinkron-dead-reason";
-        static final String DEAD_QUEUE = "sinkron-dead-queue";
+        static final String DEAD_REASON = DeadLetterHeaders.REASON;
+        static final String DEAD_QUEUE = DeadLetterHeaders.QUEUE;
         static final String MOVE_DEDUP_PREFIX = "move:";
 
         private static final Pattern MOVE_ID = Pattern.compile(MOVE_DEDUP_PREFIX + "[0-9a-z]+-[0-9a-z]+-[0-9a-f]+");

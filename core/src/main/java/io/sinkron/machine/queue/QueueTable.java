@@ -730,7 +730,8 @@ public final class QueueTable extends ImageElement<QueueTable> {
             QueueSnapshot.MovingMessage movingMessage = each.movingMessage();
             moving.add(new MovingMessages.MovingMessage(
                     StoredMessage.restore(
-                            movingMessage.message(), movingMessage.message().headers()),
+                            movingMessage.message(),
+                            contents.shared(movingMessage.message().headers())),
                     movingMessage.to(),
                     movingMessage.reason()));
         } else {

@@ -8,6 +8,8 @@ import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.Setting;
 import io.sinkron.common.InvariantViolation;
+import io.sinkron.common.Limits;
+import io.sinkron.common.Utf8;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueBroker;
@@ -25,6 +27,7 @@ import io.sinkron.node.log.Reads;
 import io.sinkron.node.state.ReplicatedState;
 import io.sinkron.spi.Message;
 import io.sinkron.spi.QueueAnswer;
+import io.sinkron.spi.QueueOp;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -56,6 +59,7 @@ final class QueueAdapter implements Service {
     private boolean mustAdopt;
     private long adoptions;
     private long fullAt;
+    private boolean isOverBudget;
     private int level;
 
     QueueAdapter(NodeId self, QueueBroker broker, Stores stores, Reads reads, Outputs outputs) {
@@ -221,6 +225,7 @@ final class QueueAdapter implements Service {
     @Override
     public void applied(ReplicatedState state) {
         fullAt = isExternal ? 0 : state.fullAt();
+        isOverBudget = !isExternal && state.bytes() > state.budget().heapBytes();
         levelIs(state.level());
     }
 
@@ -275,10 +280,25 @@ final class QueueAdapter implements Service {
         long operation = store.operation();
         boolean isOutside = isExternal;
         atStore.add(operation);
+        List<QueueOp> operations = isOverBudget
+                ? store.operations().stream().map(QueueAdapter::withShortReason).toList()
+                : store.operations();
         stores.ask(
-                new StoreRequest.Queue(store.queue(), store.epoch(), store.operations(), level),
+                new StoreRequest.Queue(store.queue(), store.epoch(), operations, level),
                 (answer, at) -> answered(operation, isOutside, answer, at),
                 now);
+    }
+
+    /**
+     * A nack is never refused, so a full backlog could grow by a long reason for each message and exhaust the heap. The
+     * reason is cut before it enters the log, so that members of every release apply the same command.
+     */
+    private static QueueOp withShortReason(QueueOp operation) {
+        if (operation instanceof QueueOp.Nack nack) {
+            String reason = Utf8.truncate(nack.reason(), Limits.SHORT_REASON_BYTES);
+            return new QueueOp.Nack(nack.receipts(), nack.delayMillis(), nack.deadLetter(), reason, nack.isPostponed());
+        }
+        return operation;
     }
 
     /**

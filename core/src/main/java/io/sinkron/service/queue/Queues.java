@@ -8,6 +8,7 @@ import io.sinkron.cluster.NodeStatus.MemberState;
 import io.sinkron.cluster.Ring;
 import io.sinkron.common.Arguments;
 import io.sinkron.common.Limits;
+import io.sinkron.common.Utf8;
 import io.sinkron.machine.queue.QueueReply.Description;
 import io.sinkron.machine.queue.QueueReply.QueueList;
 import io.sinkron.machine.queue.QueueRequest;
@@ -39,10 +40,6 @@ import io.sinkron.spi.QueueAnswer.Returned;
 import io.sinkron.spi.QueueInfo;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueOp.Receive.Kind;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CodingErrorAction;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -353,12 +350,7 @@ public final class Queues implements QueueService, ClientQueues {
 
     /** Returns as many whole characters of a reason as fit into a header. Unpaired surrogates become question marks. */
     static String cut(String reason) {
-        ByteBuffer bytes = ByteBuffer.allocate(Limits.MAX_REASON_BYTES);
-        StandardCharsets.UTF_8
-                .newEncoder()
-                .onMalformedInput(CodingErrorAction.REPLACE)
-                .encode(CharBuffer.wrap(reason), bytes, true);
-        return new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);
+        return Utf8.truncate(reason, Limits.MAX_REASON_BYTES);
     }
 
     @Override

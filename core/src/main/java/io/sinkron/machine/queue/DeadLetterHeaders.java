@@ -1,0 +1,78 @@
+package io.sinkron.machine.queue;
+
+import java.nio.charset.StandardCharsets;
+import java.util.AbstractMap;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The headers of a dead letter, held compactly. Dead letters gain two headers even when the state is full, and a sorted
+ * map of those two would double the heap of a small message. This map equals the one that it was made from and has the
+ * same order, so answers, snapshots and the counted size don't change. Immutable.
+ */
+@NullMarked
+final class DeadLetterHeaders extends AbstractMap<String, String> {
+    static final String REASON = "sinkron-dead-reason";
+    static final String QUEUE = "sinkron-dead-queue";
+
+    private final Map<String, String> others;
+    private final String queue;
+
+    /** In UTF-8, which is how the log has it. A string would take two bytes a character unless all are Latin-1. */
+    private final byte[] reason;
+
+    private DeadLetterHeaders(Map<String, String> others, String queue, byte[] reason) {
+        this.others = others;
+        this.queue = queue;
+        this.reason = reason;
+    }
+
+    /**
+     * Returns a compact map that equals a dead letter's headers. Returns any other headers unchanged.
+     *
+     * @param previous the headers of the queue's previous message, whose equal parts the result shares
+     */
+    static Map<String, String> compact(Map<String, String> headers, Map<String, String> previous) {
+        String queue = headers.get(QUEUE);
+        String reason = headers.get(REASON);
+        if (queue == null || reason == null) {
+            return headers;
+        }
+        Map<String, String> others = new TreeMap<>(headers);
+        others.remove(QUEUE);
+        others.remove(REASON);
+        others = others.size() <= 1 ? Map.copyOf(others) : others;
+        if (previous instanceof DeadLetterHeaders last) {
+            others = others.equals(last.others) ? last.others : others;
+            queue = queue.equals(last.queue) ? last.queue : queue;
+        }
+        Map<String, String> compact = new DeadLetterHeaders(others, queue, reason.getBytes(StandardCharsets.UTF_8));
+        // Half of a surrogate pair doesn't survive the encoding.
+        return reason.equals(compact.get(REASON)) ? compact : headers;
+    }
+
+    @Override
+    public @Nullable String get(Object name) {
+        if (REASON.equals(name)) {
+            return new String(reason, StandardCharsets.UTF_8);
+        }
+        return QUEUE.equals(name) ? queue : others.get(name);
+    }
+
+    @Override
+    public int size() {
+        return others.size() + 2;
+    }
+
+    @Override
+    public Set<Map.Entry<String, String>> entrySet() {
+        Map<String, String> all = new TreeMap<>(others);
+        all.put(QUEUE, queue);
+        all.put(REASON, new String(reason, StandardCharsets.UTF_8));
+        return Collections.unmodifiableMap(all).entrySet();
+    }
+}
