@@ -177,7 +177,7 @@ enum Trouble {
             useRedis(cluster);
         }
     },
-    REDIS_AWAY("Redis is away", Stores.EXTERNAL) {
+    REDIS_AWAY("Redis is unavailable", Stores.EXTERNAL) {
         @Override
         void begin(SimulatedNodes cluster) {
             writeUnsaved(cluster);
@@ -185,7 +185,7 @@ enum Trouble {
             useRedis(cluster);
         }
     },
-    REDIS_AWAY_AND_RESTARTS("Redis is away, and members restart", Stores.EXTERNAL) {
+    REDIS_AWAY_AND_RESTARTS("Redis is unavailable, and members restart", Stores.EXTERNAL) {
         @Override
         void begin(SimulatedNodes cluster) {
             writeUnsaved(cluster);

@@ -92,7 +92,7 @@ class TroublePromisesTest {
     private static Map<String, Map<ServiceKind, String>> table() throws IOException {
         Map<String, Map<ServiceKind, String>> rows = new LinkedHashMap<>();
         Files.readAllLines(Guarantees.ROOT.resolve("docs/internals/promises.md")).stream()
-                .dropWhile(line -> !line.equals("| trouble | locks | queues | caches |"))
+                .dropWhile(line -> !line.equals("| problem | locks | queues | caches |"))
                 .skip(2)
                 .takeWhile(line -> line.startsWith("|"))
                 .map(line -> line.split(" *\\| *", -1))
@@ -179,7 +179,7 @@ class TroublePromisesTest {
 
     /** The calls are asynchronous, so they need the node's executor as well. */
     private static CompletableFuture<?> use(Sinkron node, ServiceKind service, String cell, int host, String round) {
-        boolean goesOn = cell.startsWith("go on") || cell.startsWith("others go on");
+        boolean goesOn = cell.startsWith("continue") || cell.startsWith("others continue");
         if (!goesOn && !cell.startsWith("drain")) {
             assertTrue(cell.startsWith("wait") || cell.startsWith("refuse"), "no check knows the cell: " + cell);
             return CompletableFuture.completedFuture(null);
