@@ -17,7 +17,7 @@ import org.jspecify.annotations.NullMarked;
  * A later release may add kinds, and an adapter of your own may use other codes.
  *
  * <pre>{@code
- * boolean isRedisAway = node.cluster().findings().stream().anyMatch(FindingCode.REDIS_AWAY::matches);
+ * boolean isRedisDown = node.cluster().findings().stream().anyMatch(FindingCode.REDIS_AWAY::matches);
  * }</pre>
  */
 @NullMarked
@@ -25,14 +25,19 @@ public enum FindingCode {
     /** The node has stopped. */
     NODE_STOPPED(
             CRITICAL,
-            "If it stopped by itself, read the reason in its log. Then start it again.",
+            "If it stopped unexpectedly, read the reason in its log. Then start it again.",
             LOCKS,
             QUEUES,
             CACHES),
-    /** The node hands its work over and stops. */
+    /** The node is shutting down, and hands its work over to other nodes. */
     NODE_STOPPING(CRITICAL, "Use another node.", LOCKS, QUEUES, CACHES),
     /** The node waits to be added to the cluster. */
-    NOT_JOINED(CRITICAL, "Add the node at a member, or wait until it has caught up.", LOCKS, QUEUES, CACHES),
+    NOT_JOINED(
+            CRITICAL,
+            "Add the node to the cluster through one of its members, or wait until it has caught up.",
+            LOCKS,
+            QUEUES,
+            CACHES),
     /** The node was removed from the cluster, and serves nothing. */
     REMOVED(CRITICAL, "Stop this node.", LOCKS, QUEUES, CACHES),
     /** The member knows no leader. */
@@ -59,7 +64,7 @@ public enum FindingCode {
      */
     DISK_HANGS(
             CRITICAL,
-            "Check the disk and its volume. The member serves again by itself when the disk does.",
+            "Check the disk and its volume. The member recovers automatically when the disk responds.",
             QUEUES,
             CACHES),
     /** The external store of queues or caches fails, or belongs to another cluster. */
@@ -67,7 +72,7 @@ public enum FindingCode {
     /** Redis does not answer. */
     REDIS_AWAY(
             CRITICAL,
-            "Check Redis and the network to it. The node reconnects by itself, and locks are not affected.",
+            "Check Redis and the network to it. The node reconnects automatically, and locks are not affected.",
             QUEUES,
             CACHES),
     /** Redis refuses the node's password, or a command that the node needs. */
@@ -89,12 +94,12 @@ public enum FindingCode {
     /** Dead letters or redriven messages wait in a queue, because their target keeps refusing them. */
     MESSAGES_STUCK(
             WARNING,
-            "Make room in the target or raise its bound, or name another dead-letter queue. A purge of the source discards dead letters, and redriven messages only with its option for them.",
+            "Make room in the target or raise its bound, or name another dead-letter queue. Purging the source queue discards its waiting dead letters; add --discard-redriven to discard redriven messages too.",
             QUEUES),
     /** The member's event loop fell so far behind that calls were refused, or messages of other nodes dropped. */
     OVERLOADED(
             ERROR,
-            "Look for long pauses and a lack of processor time, or make fewer calls at once.",
+            "Look for long pauses and a lack of processor time, or make fewer concurrent calls.",
             LOCKS,
             QUEUES,
             CACHES),
@@ -133,14 +138,14 @@ public enum FindingCode {
     /** A TLS certificate or authority ends within 30 days, and is in the last third of its life. */
     CERTIFICATE_EXPIRING(
             WARNING,
-            "Renew it, or remove an authority that is not used. The node reads its files again by itself.",
+            "Renew it, or remove an authority that is not used. The node reloads the files automatically.",
             LOCKS,
             QUEUES,
             CACHES),
-    /** A TLS certificate or authority has expired. Open connections go on, but new ones fail. */
+    /** A TLS certificate or authority has expired. Open connections keep working, but new ones fail. */
     CERTIFICATE_EXPIRED(
             ERROR,
-            "Renew it, and restart no node until then. The node reads its files again by itself.",
+            "Renew it, and restart no node until then. The node reloads the files automatically.",
             LOCKS,
             QUEUES,
             CACHES),
@@ -151,9 +156,11 @@ public enum FindingCode {
             QUEUES,
             CACHES),
     /** A scheduled job has thrown, or its timer could not run a tick. */
-    JOB_FAILED(ERROR, "Read the cause in the node's log, and make up for the tick if it has run nowhere.", LOCKS),
+    JOB_FAILED(
+            ERROR, "Read the cause in the node's log. If no instance has run the tick, run the job manually.", LOCKS),
     /** A job has lost its lock while it ran, so another run may have overlapped it. */
-    JOB_LOST_LOCK(ERROR, "Check the job's results, and look for a pause, an outage or a close during its run.", LOCKS),
+    JOB_LOST_LOCK(
+            ERROR, "Check the job's results, and look for a pause, an outage or a shutdown during its run.", LOCKS),
     /** A scheduled job was skipped, because a later tick of it has run. */
     RUN_ONCE_REFUSED(
             ERROR,
@@ -185,7 +192,7 @@ public enum FindingCode {
             CACHES),
     /** The member's disk has room for a smaller replicated state than its heap, which lowers the cluster's budget. */
     DISK_FILLING(WARNING, "Free space on the disk, or enlarge it.", QUEUES, CACHES),
-    /** A member's disk is slow. Or it hangs, and the other members go on without it. */
+    /** A member's disk is slow. Or it hangs, and the other members continue without it. */
     DISK_SLOW(WARNING, "Check that disk, its volume, and other programs that use it.", LOCKS, QUEUES, CACHES),
     /** The member's disk is full, so the cluster refuses calls that add data. */
     DISK_FULL(ERROR, "Free space on the disk, or enlarge it.", LOCKS, QUEUES, CACHES),
@@ -199,12 +206,12 @@ public enum FindingCode {
     /** Loads, writers, functions or listeners of a cache wait, because earlier ones occupy all their threads. */
     CACHE_THREADS_BUSY(
             WARNING,
-            "Find out why that code is slow. If more of it may run at once, give the cache an `executor` with more"
+            "Find out why that code is slow. To run more of it concurrently, give the cache an `executor` with more"
                     + " threads.",
             CACHES),
     /** The audit has found copies of a cache entry that differ. */
     CACHE_INCOHERENT(ERROR, "This is a defect of Sinkron: please report it with the message.", CACHES),
-    /** A part of a node, or a member that was asked, did not tell its findings. So something may be wrong unseen. */
+    /** A part of a node, or a member that was asked, did not report, so the list of findings may be incomplete. */
     DATA_MISSING(ERROR, "Check the part or the member that the message names.", LOCKS, QUEUES, CACHES);
 
     private final String code = name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -195,7 +195,7 @@ final class NodeLog {
                 info("knows the members " + members);
             }
         } else if (event instanceof NodeEvent.SettingsDiffer differ) {
-            info("was started with other settings than the cluster's, which count: "
+            info("was started with other settings than the cluster's; the cluster's settings apply: "
                     + String.join(", ", differ.differences()));
         } else if (event instanceof NodeEvent.SettingChanged changed) {
             info("notes that the setting " + changed.setting().label() + " was changed from " + changed.before()

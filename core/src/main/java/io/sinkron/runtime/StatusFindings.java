@@ -151,8 +151,9 @@ public final class StatusFindings {
                     .filter(voter -> status.view().member(voter).isPresent()
                             && !status.hanging().contains(voter))
                     .toList();
-            findings.add(FindingCode.NO_FAILURE_TOLERATED.finding(
-                    "no more member may fail: the voters are " + voters + ", and " + live + " are live"));
+            findings.add(
+                    FindingCode.NO_FAILURE_TOLERATED.finding("the cluster stops if another voter fails: the voters are "
+                            + voters + ", and " + live + " are live"));
         }
         addOfReleases(status.view().members(), findings);
         addOfState(status.state(), findings);

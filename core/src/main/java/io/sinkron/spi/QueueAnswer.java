@@ -484,7 +484,7 @@ public sealed interface QueueAnswer extends Answer {
             if (isTooLarge) {
                 return "These messages alone exceed the queue's "
                         + (maxBytes > 0 ? "maxBytes of " + maxBytes : "maxLength of " + maxLength)
-                        + ": send less at once, or raise the bound";
+                        + ": send fewer or smaller messages per call, or raise the bound";
             } else if (maxBytes > 0) {
                 return "With these messages the queue would exceed its maxBytes of " + maxBytes;
             }

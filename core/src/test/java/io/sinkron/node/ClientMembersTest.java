@@ -91,7 +91,7 @@ class ClientMembersTest {
         Client client = group.client("nobody");
         long call = client.command(new LockCommand.PassTime());
         group.advance(5 * SECOND);
-        assertEquals(List.of("this client has no member (nobody: refused)"), client.reasons());
+        assertEquals(List.of("this client is not connected to a member (nobody: refused)"), client.reasons());
         assertEquals(
                 client.reasons().get(0),
                 client.answer(call, Refusal.Unavailable.class).reason());

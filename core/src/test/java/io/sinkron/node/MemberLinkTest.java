@@ -156,7 +156,7 @@ class MemberLinkTest {
         member.pass(999);
         assertTrue(member.isReady());
         member.pass(1);
-        assertTrue(member.client.reasonsWithoutMember().get(0).startsWith("this client has no member"));
+        assertTrue(member.client.reasonsWithoutMember().get(0).startsWith("this client is not connected to a member"));
         assertFalse(member.isReady());
     }
 

@@ -82,7 +82,7 @@ class NodeLogLinesTest {
         assertLine("lost the lock 'a' and 2 more.", new NodeEvent.SessionExpired("s", 3, "a"), 0);
         assertLine("at index 7, 3 MiB", new NodeEvent.SnapshotTaken(7, 3 << 20), 0);
         assertLine("by the leader's snapshot, up to index 7", new NodeEvent.SnapshotTaken(7, 0), 0);
-        assertLine("which count: a, b", new NodeEvent.SettingsDiffer(List.of("a", "b")), 0);
+        assertLine("settings apply: a, b", new NodeEvent.SettingsDiffer(List.of("a", "b")), 0);
     }
 
     @Test

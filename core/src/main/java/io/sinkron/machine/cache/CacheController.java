@@ -586,7 +586,10 @@ final class CacheController {
 
     private void expired(PendingCall call) {
         if (call.isPerformed()) {
-            end(call, new Refusal.OutcomeUnknown("the write is done at this node, but its backup is not confirmed"));
+            end(
+                    call,
+                    new Refusal.OutcomeUnknown(
+                            "the write was applied on this node, but its backup copy is not confirmed"));
             return;
         }
         String reason = "the line's home does not answer";
@@ -595,11 +598,11 @@ final class CacheController {
         } else if (context.placement == null) {
             reason = "the cluster's view is changing";
         } else if (capacity.isParked(call) || call.wasParkedLong) {
-            reason = "the cache is full of lines that can't leave";
+            reason = "the cache is full, and none of its entries can be evicted yet";
         } else if (call.run != null) {
             reason = call.run.change == null
-                    ? "the function of the update has not ended"
-                    : "the key was written while the function of the update ran, each time";
+                    ? "the update's function has not returned"
+                    : "another writer changed the key during every attempt of the update";
         }
         end(call, new Refusal.Unavailable(reason, RETRY_AFTER_MILLIS));
     }

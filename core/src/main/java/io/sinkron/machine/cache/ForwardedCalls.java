@@ -313,7 +313,10 @@ final class ForwardedCalls {
             end(call, new CacheAnswer.Awaited(await.key(), true));
         } else if (call.mayHaveEffect() && answer instanceof Refusal.StateFull) {
             // The first attempt may reach the key through the old member when there is room again.
-            end(call, new Refusal.OutcomeUnknown("there was no room for the repetition after a lost connection"));
+            end(
+                    call,
+                    new Refusal.OutcomeUnknown(
+                            "the connection was lost, and the member was too busy to accept the retry"));
         } else {
             end(call, call.mayHaveEffect() ? unknown() : answer);
         }
@@ -393,11 +396,13 @@ final class ForwardedCalls {
 
     private String reason(Call call) {
         if (call.write != null && call.write.isComputing()) {
-            return "the function of the update has not ended";
+            return "the update's function has not returned";
         } else if (!isConnected) {
-            return "this client is connected to no member";
+            return "this client is not connected to a member";
         }
-        return call.number == 0 ? "this client's earlier calls have not ended" : "the client's member does not answer";
+        return call.number == 0
+                ? "this client's earlier calls are still pending"
+                : "the client's member does not answer";
     }
 
     private static Refusal unknown() {

@@ -155,7 +155,7 @@ public sealed interface LockAnswer extends Answer {
 
         @Override
         public String detail() {
-            return "The job '" + lock + "' has begun for the tick " + tick + " or a later one";
+            return "The job '" + lock + "' has already started for the tick " + tick + " or a later one";
         }
     }
 
@@ -329,7 +329,7 @@ public sealed interface LockAnswer extends Answer {
 
         @Override
         public String detail() {
-            StringBuilder text = new StringBuilder("Waiting for the lock '" + lock + "' would close a cycle:");
+            StringBuilder text = new StringBuilder("Waiting for the lock '" + lock + "' would cause a deadlock:");
             for (int i = 0; i < cycle.size(); i++) {
                 CycleStep step = cycle.get(i);
                 text.append("\n  ").append(who(step)).append(" waits for '").append(step.waitsFor());

@@ -288,7 +288,10 @@ final class ClientRequests {
         } else if (open.attempt > 1
                 && (answer instanceof QueueAnswer.QueueFull || answer instanceof QueueAnswer.StateFull)) {
             // The first attempt may reach the queue through the old member when there is room again.
-            end(open, new Refusal.OutcomeUnknown("there was no room for the repetition after a lost connection"));
+            end(
+                    open,
+                    new Refusal.OutcomeUnknown(
+                            "the connection was lost, and the member was too busy to accept the retry"));
         } else if (open.request instanceof ClientRequest.ToQueue to) {
             end(open, RequestRules.answerOf(to.request(), open.attempt > 1, answer));
         } else {

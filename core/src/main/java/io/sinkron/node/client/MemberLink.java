@@ -185,7 +185,8 @@ final class MemberLink {
             return List.of("member " + status.member() + (status.isServing() ? " is silent" : trouble));
         }
         List<String> tried = search.reasons();
-        return List.of("this client has no member" + (tried.isEmpty() ? "" : " (" + String.join("; ", tried) + ")"));
+        return List.of("this client is not connected to a member"
+                + (tried.isEmpty() ? "" : " (" + String.join("; ", tried) + ")"));
     }
 
     /** Returns the refusal of a call that was never sent. */
@@ -300,7 +301,7 @@ final class MemberLink {
         if (search.foreign(number, reason, now) && phase == Phase.SEARCHING) {
             String advice = clusterId == 0
                     ? "correct its cluster name or its servers"
-                    : "restart this process if the cluster was founded anew, recovered or restored";
+                    : "restart this process if the cluster was recreated, recovered or restored";
             finalReason =
                     "its addresses lead to another cluster (" + String.join("; ", search.reasons()) + "); " + advice;
             close(now);

@@ -60,7 +60,7 @@ final class GroupLeader {
     Optional<Decision> decide(
             NodeId from, long fromIncarnation, ChangeMembers ask, View current, View active, long now) {
         if (raft.role() != Role.LEADER || raft.term() != ask.term() || !duties.isOnDuty()) {
-            return Optional.of(notNow(ask.attempt(), "this node does not lead, or has only just been elected"));
+            return Optional.of(notNow(ask.attempt(), "this node is not the leader, or has only just been elected"));
         }
         if (!isNewest(from, fromIncarnation, ask.attempt())) {
             return Optional.empty();

@@ -89,7 +89,8 @@ public final class StateGauge {
             outputs.resolve(FindingCode.DISK_FILLING, "");
         }
         if (diskBytes < Math.min(MEBIBYTE, heapBytes)) {
-            outputs.report(FindingCode.DISK_FULL.finding("this node's disk is full, so the cluster refuses what adds"));
+            outputs.report(FindingCode.DISK_FULL.finding(
+                    "this node's disk is full, so the cluster refuses calls that add data"));
         } else {
             outputs.resolve(FindingCode.DISK_FULL, "");
         }

@@ -122,7 +122,7 @@ final class EntryFormat<K, V> {
         long count = oversized.incrementAndGet();
         if (Long.bitCount(count) == 1) {
             LOG.warn(
-                    "A value of {} bytes is not kept in the cache '{}', whose maxStoredBytes is {}; {} such in all."
+                    "A value of {} bytes is not kept in the cache '{}', whose maxStoredBytes is {}; {} so far."
                             + " Raise the bound if such values are to be cached",
                     bytes,
                     config.name(),

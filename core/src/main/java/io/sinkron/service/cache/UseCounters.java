@@ -46,7 +46,7 @@ final class UseCounters {
         if (Long.bitCount(slowComputes.sum()) == 1) {
             LOG.warn(
                     "a function of a computed update of the cache '{}' took {} ms, longer than its key is kept from"
-                            + " other writers ({} ms), so it may have to run again; {} such in all",
+                            + " other writers ({} ms), so it may have to run again; {} so far",
                     cache,
                     TimeUnit.NANOSECONDS.toMillis(nanos),
                     TimeUnit.NANOSECONDS.toMillis(maxComputeNanos),
@@ -59,7 +59,7 @@ final class UseCounters {
         long count = undecodable.incrementAndGet();
         if (Long.bitCount(count) == 1) {
             LOG.warn(
-                    "An entry of the cache '{}' does not decode and is loaded anew; {} such in all. Give a codec a"
+                    "An entry of the cache '{}' does not decode and is reloaded; {} so far. Give a codec a"
                             + " new id when its bytes change",
                     cache,
                     count,

@@ -94,8 +94,10 @@ final class SkippedJobs {
         calls.port().happened(FindingCode.RUN_ONCE_REFUSED.finding(job, cause));
         long now = calls.platform().nanos();
         if (skip(later.get(), tick, now).isStuck(now)) {
-            throw new SinkronException(new TickAhead("The job runs nowhere: " + cause + ". If a wrong clock has used"
-                    + " that tick, delete it with `sinkron lock forget-tick` or administration().forgetTick(name)"));
+            throw new SinkronException(
+                    new TickAhead(
+                            "No instance runs the job: " + cause + ". If a wrong clock has used"
+                                    + " that tick, delete it with `sinkron lock forget-tick` or administration().forgetTick(name)"));
         }
     }
 

@@ -367,7 +367,10 @@ final class ConsumerLoop<T> implements QueueConsumer {
             isLasting = failures == MOST_DOUBLINGS && !isClosed;
         }
         if (isLasting) {
-            LOG.warn("The consumer of queue '{}' receives nothing and keeps trying: {}", queue, cause.getMessage());
+            LOG.warn(
+                    "The consumer of queue '{}' cannot receive messages and keeps retrying: {}",
+                    queue,
+                    cause.getMessage());
         }
         advance();
     }
@@ -578,7 +581,7 @@ final class ConsumerLoop<T> implements QueueConsumer {
     /** Waits for the running handlers until that time, and interrupts those that still run. */
     void finishHandlers(CloseCall call, long endNanos) {
         if (!await(() -> !running.isAnyUndisturbed(call::waitsFor), endNanos)) {
-            LOG.warn("Handlers of queue '{}' still run when the time for closing is over; interrupting them", queue);
+            LOG.warn("Handlers of queue '{}' are still running after the shutdown timeout; interrupting them", queue);
             running.interruptOn(call::waitsFor);
         }
     }

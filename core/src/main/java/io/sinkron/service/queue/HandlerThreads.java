@@ -106,7 +106,9 @@ final class HandlerThreads {
             successor.setContextClassLoader(Thread.currentThread().getContextClassLoader());
             successor.start();
         } catch (RuntimeException | Error none) {
-            LOG.warn("The thread factory of a consumer has failed; a thread of the node steps in", none);
+            LOG.warn(
+                    "The thread factory of a consumer has failed; one of the node's threads runs the handler instead",
+                    none);
             work(false);
         }
     }

@@ -117,7 +117,7 @@ class ComputeTest {
         assertInstanceOf(CacheAnswer.Written.class, lone.answer(put));
         lone.tick(lone.timeout);
         Refusal late = assertInstanceOf(Refusal.Unavailable.class, lone.answer(computed));
-        assertTrue(late.detail().contains("the function of the update has not ended"), late.detail());
+        assertTrue(late.detail().contains("the update's function has not returned"), late.detail());
     }
 
     @Test

@@ -243,7 +243,7 @@ final class NodeStarter {
         try {
             return builder.start();
         } catch (IllegalArgumentException unfit) {
-            throw new IllegalStateException("The properties below sinkron don't fit together: " + unfit.getMessage());
+            throw new IllegalStateException("The sinkron.* properties contradict each other: " + unfit.getMessage());
         }
     }
 

@@ -81,7 +81,9 @@ final class CacheOutage {
         hasFailed = true;
         if (!isBehind) {
             isBehind = true;
-            LOG.warn("Cache '{}' can't reach the cluster; its methods go to their source until it is back", cache);
+            LOG.warn(
+                    "Cache '{}' can't reach the cluster; its methods run without the cache until the cluster is available",
+                    cache);
             LATER.execute(this::recover);
         }
     }
@@ -131,7 +133,7 @@ final class CacheOutage {
     private synchronized void recovered(boolean hasSucceeded) {
         if (hasSucceeded && !hasFailed) {
             isBehind = false;
-            LOG.info("Cache '{}' is in use again, and has made up for the evictions that it missed", cache);
+            LOG.info("Cache '{}' is in use again, and has applied the evictions that it missed", cache);
         } else {
             LATER.execute(this::recover);
         }

@@ -365,11 +365,11 @@ final class Caller {
             // A wait may end before a client has its next member.
             boolean mayBeRefused = mayLoseItsMember() && !wait.isZero();
             // Some seeds draw a cache of one line. That limit refuses calls although no node stops.
-            boolean isAtLimit =
-                    !run.has(Habit.CLOSING_NODES) && String.valueOf(failure).contains("full of lines that can't leave");
+            boolean isAtLimit = !run.has(Habit.CLOSING_NODES)
+                    && String.valueOf(failure).contains("none of its entries can be evicted yet");
             boolean isDisturbed = failure instanceof SinkronException refused
                     && !isAtLimit
-                    && !(mayLoseItsMember() && refused.getMessage().contains("no room for the repetition"))
+                    && !(mayLoseItsMember() && refused.getMessage().contains("too busy to accept the retry"))
                     && ((refused.refusal() instanceof Refusal.Unavailable && !mayBeRefused)
                             || refused.refusal() instanceof Refusal.OutcomeUnknown);
             run.check(mayLoseItsMember() ? Promise.CLIENT_CALLS : Promise.STOP_DISTURBS_NO_CALL, !isDisturbed, detail);

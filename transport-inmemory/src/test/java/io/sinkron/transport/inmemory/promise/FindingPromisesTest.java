@@ -88,7 +88,7 @@ class FindingPromisesTest {
             assertTrue(cluster(node).isReady());
         }
         assertEquals(
-                "no more member may fail: the voters are [n1, n2, n3], and [n1, n2] are live",
+                "the cluster stops if another voter fails: the voters are [n1, n2, n3], and [n1, n2] are live",
                 awaitMessage(0, FindingCode.NO_FAILURE_TOLERATED));
 
         three.machine(1).crash(true);

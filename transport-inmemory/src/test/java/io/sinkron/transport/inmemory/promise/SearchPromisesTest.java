@@ -166,7 +166,7 @@ class SearchPromisesTest {
                 () -> cluster.call(client, () -> node.locks().lock("b", Duration.ofSeconds(7))));
         assertBetween(
                 Duration.ofSeconds(7), Duration.ofSeconds(13), cluster.now().minus(began));
-        assertTrue(late.getMessage().contains("has no member"), late::getMessage);
+        assertTrue(late.getMessage().contains("is not connected to a member"), late::getMessage);
         calls.forEach(call -> assertFalse(call.isDone(), call::toString));
         connections.route(BALANCER, () -> Optional.of(cluster.host(0).id()));
         calls.forEach(cluster::await);

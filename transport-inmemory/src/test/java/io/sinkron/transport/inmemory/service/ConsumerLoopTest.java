@@ -103,10 +103,10 @@ class ConsumerLoopTest {
         Rule outage = node.answer(failing, UNAVAILABLE);
         queue.subscribe(this::note);
         node.pass(3_000);
-        assertEquals(0, node.warnings("receives nothing"));
+        assertEquals(0, node.warnings("cannot receive messages"));
         node.pass(17_000);
         assertGaps(node.times(failing), 100, 200, 400, 800, 1_600, 3_200, 6_400, 6_400);
-        assertEquals(1, node.warnings("receives nothing"));
+        assertEquals(1, node.warnings("cannot receive messages"));
         outage.end();
         node.until(() -> node.times(failing).size() == 10);
         node.pass(100);
@@ -489,7 +489,7 @@ class ConsumerLoopTest {
             node.holdCalls(Ack.class);
         }
         assertAbout(closeMillis, node.millisOf(consumer::close));
-        assertEquals(handlerMillis > 3_000 ? 1 : 0, node.warnings("still run when the time for closing is over"));
+        assertEquals(handlerMillis > 3_000 ? 1 : 0, node.warnings("are still running after the shutdown timeout"));
         assertEquals("consumer of the queue 'q'", consumer.toString());
     }
 
