@@ -250,8 +250,9 @@ final class ClientCommands implements Route {
     }
 
     private void answered(CommandId id, Answer answer) {
+        Answer forCaller = proposer.forCaller(id, answer);
         if (proposer.answered(id).orElse(null) instanceof Purpose.ClientCall call) {
-            outputs.applied(call.call(), answer, id);
+            outputs.applied(call.call(), forCaller, id);
         }
     }
 

@@ -85,13 +85,14 @@ final class LocalEffects implements StateSink {
             clients.commands().answered(id, answer);
             return;
         }
+        Answer forCaller = proposer.forCaller(id, answer);
         Optional<Purpose> open = proposer.answered(id);
         if (open.isEmpty()) {
             return;
         }
         Purpose purpose = open.get();
         if (purpose instanceof Purpose.ClientCall client) {
-            outputs.applied(client.call(), answer, id);
+            outputs.applied(client.call(), forCaller, id);
         } else if (purpose instanceof Purpose.StoreCall store) {
             store.asker().answered(answer, now);
         } else if (!(purpose instanceof Purpose.Housekeeping)) {

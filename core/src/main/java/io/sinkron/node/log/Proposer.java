@@ -238,12 +238,26 @@ public final class Proposer {
         return messages;
     }
 
+    /**
+     * Returns the answer for the caller of an open command. The lock table gives one answer for every wait that was
+     * ended early, and only this node knows whether the caller asked for that. Such a wait must not count as a failure.
+     */
+    public Answer forCaller(CommandId id, Answer answer) {
+        if (!(answer instanceof LockAnswer.WaitCancelled) && !WAIT_ENDED.equals(answer)) {
+            return answer;
+        }
+        Pending pending = find(id);
+        return pending != null && pending.isGivenUp ? new Refusal.Cancelled() : answer;
+    }
+
+    private Pending find(CommandId id) {
+        Pending pending = open.get(id.sequence());
+        return pending != null ? pending : waiting.get(id.sequence());
+    }
+
     /** Ends a command of this node that was applied or answered. Returns its purpose if it was open. */
     public Optional<Purpose> answered(CommandId id) {
-        Pending pending = open.get(id.sequence());
-        if (pending == null) {
-            pending = waiting.get(id.sequence());
-        }
+        Pending pending = find(id);
         if (pending == null) {
             return Optional.empty();
         }

@@ -397,6 +397,20 @@ class HealthPromisesTest {
         awaitWell();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void waitsThatTheirCallersCancelAreNoFailures(boolean isClient) {
+        int node = isClient ? three.addClient() : (three.leader() + 1) % 3;
+        three.call(three.leader(), () -> locks(three.leader()).lock("held", WAIT));
+        for (int i = 0; i < 3; i++) {
+            var asked = locks(node).lockAsync(LockRequest.exclusive("held").maxWait(WAIT));
+            pass(4);
+            assertTrue(asked.cancel(false));
+        }
+        pass(2);
+        assertEquals(List.of(), messages(node, FindingCode.CALLS_FAILING));
+    }
+
     @Test
     void aClientThatMovesDoesNotSayThatNoMemberMayFail() {
         int client = three.addClient();
