@@ -22,6 +22,15 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>A lock is free after {@code lockAtMostFor}, as ShedLock says, or earlier when its process has died.
  * {@code lockAtLeastFor} outlives the process, but not the time that an extension adds to it. Thread-safe.
+ *
+ * <p>It differs from ShedLock's provider for JDBC in these ways:
+ *
+ * <ul>
+ * <li>{@code lockAtLeastFor} is at most 30 days, and a name has at most 512 bytes of UTF-8, including its namespace.
+ *     Otherwise {@link #lock} throws {@link io.sinkron.BadRequestException}.
+ * <li>An extension can lengthen {@code lockAtLeastFor}, but can't shorten it.
+ * <li>On an interrupted thread, {@link #lock} throws {@link io.sinkron.CancelledException}.
+ * </ul>
  */
 @NullMarked
 public final class SinkronLockProvider implements ExtensibleLockProvider {

@@ -3,23 +3,27 @@ package io.sinkron.spring;
 import io.sinkron.Sinkron;
 import io.sinkron.lock.LockOperations;
 import io.sinkron.lock.LockService;
-import io.sinkron.lock.NotHolderException;
 import java.util.ConcurrentModificationException;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /**
  * Spring Integration's locks in Sinkron. The starter provides this bean if Spring Integration is on the class path and
- * the
- * application has no other {@link LockRegistry}.
+ * the application has no other {@link LockRegistry}.
  *
  * <p>The locks are those of {@link LockOperations#asLock}: re-entrant, fair, and without a time to live. After a loss,
  * {@code unlock()} throws {@link ConcurrentModificationException}, as the registries for JDBC and Redis do.
  * Thread-safe.
+ *
+ * <p>With Spring Integration 7 each lock is a {@code DistributedLock}, so a bean may inject this registry as a
+ * {@code LockRegistry<DistributedLock>}. The time to live in {@code lock(ttl)} and {@code tryLock(waitTime, ttl)} is
+ * {@link io.sinkron.lock.LockRequest#holdAtMost}, which is at most 30 days. If a thread holds a lock both with and without
+ * a time to live, {@code unlock()} first ends the holds that have one.
+ *
+ * <p>Unlike Spring Integration's own registries, this one doesn't hash its keys. The prefix and the key's text together
+ * must have 1 to 512 bytes of UTF-8. An empty or a longer name fails with {@link io.sinkron.BadRequestException}.
  */
 @NullMarked
 public final class SinkronLockRegistry implements LockRegistry {
@@ -49,42 +53,6 @@ public final class SinkronLockRegistry implements LockRegistry {
     @Override
     public Lock obtain(Object key) {
         Objects.requireNonNull(key, "key");
-        return new RegistryLock(locks.asLock(prefix + (key instanceof String name ? name : KeyTexts.of(key))));
-    }
-
-    private record RegistryLock(Lock inner) implements Lock {
-        @Override
-        public void lock() {
-            inner.lock();
-        }
-
-        @Override
-        public void lockInterruptibly() throws InterruptedException {
-            inner.lockInterruptibly();
-        }
-
-        @Override
-        public boolean tryLock() {
-            return inner.tryLock();
-        }
-
-        @Override
-        public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
-            return inner.tryLock(time, unit);
-        }
-
-        @Override
-        public void unlock() {
-            try {
-                inner.unlock();
-            } catch (NotHolderException lost) {
-                throw new ConcurrentModificationException(lost.getMessage(), lost);
-            }
-        }
-
-        @Override
-        public Condition newCondition() {
-            return inner.newCondition();
-        }
+        return new RegistryLock(locks, prefix + (key instanceof String name ? name : KeyTexts.of(key))).exposed();
     }
 }

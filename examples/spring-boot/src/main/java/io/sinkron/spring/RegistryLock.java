@@ -1,0 +1,150 @@
+package io.sinkron.spring;
+
+import io.sinkron.CancelledException;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockRequest;
+import io.sinkron.lock.LockService;
+import io.sinkron.lock.LockTimeoutException;
+import io.sinkron.lock.NotHolderException;
+import io.sinkron.spring.support.LostLocks;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.ConcurrentModificationException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.Lock;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.util.ClassUtils;
+
+/** A lock of the {@link SinkronLockRegistry}. Any object with the same name can unlock it. Thread-safe. */
+@NullMarked
+record RegistryLock(LockService locks, String name) implements Lock, InvocationHandler {
+    /** Spring Integration 7 has this interface. The starter is compiled against version 6, so a proxy implements it. */
+    private static final String DISTRIBUTED_LOCK = "org.springframework.integration.support.locks.DistributedLock";
+
+    private static final @Nullable Class<?> DISTRIBUTED =
+            ClassUtils.isPresent(DISTRIBUTED_LOCK, RegistryLock.class.getClassLoader())
+                    ? ClassUtils.resolveClassName(DISTRIBUTED_LOCK, RegistryLock.class.getClassLoader())
+                    : null;
+
+    /** The holds of this thread that have a time to live, the latest one last. */
+    private static final ThreadLocal<List<Expiring>> EXPIRING = ThreadLocal.withInitial(ArrayList::new);
+
+    private record Expiring(RegistryLock lock, LockHandle handle) {}
+
+    /** Returns this lock as a {@code DistributedLock}, if Spring Integration has that type. */
+    Lock exposed() {
+        return DISTRIBUTED == null
+                ? this
+                : (Lock) Proxy.newProxyInstance(DISTRIBUTED.getClassLoader(), new Class<?>[] {DISTRIBUTED}, this);
+    }
+
+    @Override
+    public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+        if (AopUtils.isEqualsMethod(method)) {
+            return proxy == arguments[0];
+        }
+        Method own = RegistryLock.class.getMethod(method.getName(), method.getParameterTypes());
+        return AopUtils.invokeJoinpointUsingReflection(this, own, arguments);
+    }
+
+    @Override
+    public void lock() {
+        locks.asLock(name).lock();
+    }
+
+    /** Implements {@code DistributedLock}. Like {@link #lock()}, it ignores interrupts. */
+    public void lock(Duration timeToLive) {
+        boolean wasInterrupted = false;
+        try {
+            while (true) {
+                try {
+                    if (tryLock(LockRequest.MAX_WAIT, timeToLive)) {
+                        return;
+                    }
+                } catch (InterruptedException ignored) {
+                    wasInterrupted = true;
+                }
+            }
+        } finally {
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    @Override
+    public void lockInterruptibly() throws InterruptedException {
+        locks.asLock(name).lockInterruptibly();
+    }
+
+    @Override
+    public boolean tryLock() {
+        return locks.asLock(name).tryLock();
+    }
+
+    @Override
+    public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
+        return locks.asLock(name).tryLock(time, unit);
+    }
+
+    /** Implements {@code DistributedLock}. */
+    public boolean tryLock(Duration maxWait, Duration timeToLive) throws InterruptedException {
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+        Duration left = maxWait.isNegative() ? Duration.ZERO : maxWait;
+        do {
+            Duration wait = left.compareTo(LockRequest.MAX_WAIT) < 0 ? left : LockRequest.MAX_WAIT;
+            try {
+                LockHandle handle =
+                        locks.lock(LockRequest.exclusive(name).maxWait(wait).holdAtMost(timeToLive));
+                EXPIRING.get().add(new Expiring(this, handle));
+                return true;
+            } catch (LockTimeoutException busy) {
+                left = left.minus(wait);
+            } catch (CancelledException cancelled) {
+                if (!Thread.interrupted()) {
+                    throw cancelled;
+                }
+                throw (InterruptedException) new InterruptedException().initCause(cancelled);
+            }
+        } while (!left.isZero());
+        return false;
+    }
+
+    @Override
+    public void unlock() {
+        try {
+            if (!unlockExpiring()) {
+                locks.asLock(name).unlock();
+            }
+        } catch (NotHolderException lost) {
+            throw new ConcurrentModificationException(lost.getMessage(), lost);
+        }
+    }
+
+    private boolean unlockExpiring() {
+        List<Expiring> holds = EXPIRING.get();
+        for (int i = holds.size() - 1; i >= 0; i--) {
+            if (holds.get(i).lock().equals(this)) {
+                try (LockHandle handle = holds.remove(i).handle()) {
+                    LostLocks.check(handle);
+                }
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public Condition newCondition() {
+        return locks.asLock(name).newCondition();
+    }
+}
