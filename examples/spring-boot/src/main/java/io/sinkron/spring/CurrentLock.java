@@ -1,11 +1,11 @@
 package io.sinkron.spring;
 
-import io.sinkron.Refusal;
 import io.sinkron.lock.LockHandle;
-import io.sinkron.lock.NotHolderException;
+import io.sinkron.spring.support.LostLocks;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 
 /**
  * The lock of the {@link WithLock} or {@link RunOnce} method that runs on this thread.
@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * ledger.book(transfer, CurrentLock.get().fencingToken());
  * }</pre>
+ *
+ * A method that returns a {@code Mono}, a {@code Flux} or a {@code Flow}, or that suspends, uses
+ * {@link ReactiveCurrentLock} instead.
  */
 @NullMarked
 public final class CurrentLock {
@@ -22,13 +25,6 @@ public final class CurrentLock {
     private final String owner;
     private final @Nullable CurrentLock outer;
     private boolean hasCommitted;
-
-    private record Lost(String detail) implements Refusal {
-        @Override
-        public String code() {
-            return "not-holder";
-        }
-    }
 
     private CurrentLock(LockHandle handle, String owner, @Nullable CurrentLock outer) {
         // A @WithLock method within a job hides the job's lock, so its own must tell of the stop.
@@ -48,7 +44,8 @@ public final class CurrentLock {
         CurrentLock current = INNERMOST.get();
         if (current == null) {
             throw new IllegalStateException("No @WithLock or @RunOnce method holds a lock on this thread."
-                    + " Call the method through its bean: a call from within the same class acquires no lock");
+                    + " Call the method through its bean: a call from within the same class acquires no lock."
+                    + " A reactive or suspending method uses ReactiveCurrentLock.get()");
         }
         return current.handle;
     }
@@ -79,6 +76,23 @@ public final class CurrentLock {
         }
     }
 
+    /**
+     * Runs the body of a reactive method. This may happen on the thread of a blocking method that has subscribed, whose
+     * lock the body must not take for its own.
+     */
+    static @Nullable Object proceedWithoutLock(MethodInvocation call) throws Throwable {
+        CurrentLock hidden = INNERMOST.get();
+        INNERMOST.remove();
+        try {
+            // Aspects look for the invocation on their thread.
+            return ExposeInvocationInterceptor.INSTANCE.invoke(call);
+        } finally {
+            if (hidden != null) {
+                INNERMOST.set(hidden);
+            }
+        }
+    }
+
     static boolean isPresent() {
         return INNERMOST.get() != null;
     }
@@ -92,9 +106,6 @@ public final class CurrentLock {
     }
 
     static void checkHeld(LockHandle handle) {
-        if (!handle.isValid()) {
-            throw new NotHolderException(new Lost("The lock '" + handle.name() + "' was lost, and another owner may"
-                    + " have held it since: check or undo what the method did outside of a transaction"));
-        }
+        LostLocks.check(handle);
     }
 }

@@ -7,9 +7,14 @@ import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.MessageHandler;
 import io.sinkron.queue.QueueConsumer;
+import io.sinkron.spring.reactive.ResultKind;
+import io.sinkron.spring.reactive.Results;
+import io.sinkron.spring.support.Futures;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
@@ -41,6 +46,7 @@ final class ListenerMethod {
     private final boolean startsByItself;
     private final ListenerParameters parameters;
     private final ConsumerOptions options;
+    private final ResultKind kind;
     private volatile Target target;
 
     private record Target(Object bean, Method invocable) {
@@ -54,12 +60,16 @@ final class ListenerMethod {
 
     private ListenerMethod(AnnotatedMethod<QueueListener> source, Object bean) {
         Method method = source.method();
+        this.kind = ResultKind.checked(method);
         this.parameters = new ListenerParameters(method, source.beanClass(), source::text);
         Assert.isTrue(
-                method.getReturnType() == void.class
+                (method.getReturnType() == void.class || kind != ResultKind.OTHER)
                         && !AnnotatedElementUtils.hasAnnotation(method, Async.class)
                         && !AnnotatedElementUtils.hasAnnotation(source.beanClass(), Async.class),
-                "a message is acknowledged when the method returns; return void, without @Async, and set concurrency");
+                ResultKind.isFlowWithoutBridge(method)
+                        ? "a Flow needs kotlinx-coroutines-reactor; add this library"
+                        : "a message is acknowledged when the method has ended; return void, without @Async, and set"
+                                + " concurrency, or return a CompletableFuture, a Mono or a Flux");
         this.source = source;
         this.target = Target.of(bean, method);
         this.id = source.text(source.annotation().id());
@@ -164,7 +174,7 @@ final class ListenerMethod {
         public void handle(Delivery<Object> delivery) throws Exception {
             Observation observation = observations.handler(queue, delivery);
             FAILED.set(observation);
-            observation.<Exception>observeChecked(() -> invoke(delivery));
+            observation.<Exception>observeChecked(() -> invoke(delivery, observation));
             FAILED.remove();
         }
 
@@ -176,7 +186,7 @@ final class ListenerMethod {
             Observation.tryScoped(observation, () -> MessageHandler.super.onFailure(delivery, failure));
         }
 
-        private void invoke(Delivery<?> delivery) throws Exception {
+        private void invoke(Delivery<?> delivery, Observation observation) throws Exception {
             @Nullable Object[] arguments;
             try {
                 arguments = parameters.of(delivery);
@@ -190,8 +200,7 @@ final class ListenerMethod {
                 throw poison;
             }
             try {
-                Target called = target;
-                called.invocable().invoke(called.bean(), arguments);
+                call(target, arguments, observation);
             } catch (InvocationTargetException thrown) {
                 if (thrown.getTargetException() instanceof PostponeException later) {
                     delivery.postpone(later.delay());
@@ -201,6 +210,22 @@ final class ListenerMethod {
                     delivery.reject(thrown.getTargetException().toString());
                 }
                 ReflectionUtils.rethrowException(thrown.getTargetException());
+            }
+        }
+
+        /** The handler's thread waits for an asynchronous result, so all options of the consumer keep their meaning. */
+        private void call(Target called, @Nullable Object[] arguments, Observation observation)
+                throws ReflectiveOperationException {
+            Object result = kind.isReactive()
+                    ? Results.subscribe(called.invocable(), called.bean(), arguments, kind, observation)
+                    : called.invocable().invoke(called.bean(), arguments);
+            if (kind != ResultKind.OTHER) {
+                try {
+                    Objects.requireNonNull(result, () -> name() + " has returned null instead of a future");
+                    Futures.await(((CompletionStage<?>) result).toCompletableFuture());
+                } catch (Throwable failed) {
+                    throw new InvocationTargetException(failed);
+                }
             }
         }
 

@@ -2,9 +2,11 @@ package io.sinkron.spring;
 
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.QueuedMessage;
+import io.sinkron.spring.reactive.ResultKind;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +43,8 @@ final class ListenerParameters {
     ListenerParameters(Method method, Class<?> beanClass, Function<String, String> resolver) {
         List<Type> contents = new ArrayList<>();
         // These parameters have the annotations of the method's interfaces, too.
-        for (MethodParameter parameter : new AnnotatedMethod(method).getMethodParameters()) {
+        MethodParameter[] all = new AnnotatedMethod(method).getMethodParameters();
+        for (MethodParameter parameter : Arrays.copyOf(all, ResultKind.declaredParameters(method))) {
             Header header = parameter.getParameterAnnotation(Header.class);
             if (header != null) {
                 arguments.add(header(parameter, header, resolver));

@@ -4,6 +4,9 @@ import io.sinkron.Sinkron;
 import io.sinkron.SinkronException;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
+import io.sinkron.spring.reactive.Invocation;
+import io.sinkron.spring.reactive.LockedSubscription;
+import io.sinkron.spring.reactive.ResultKind;
 import io.sinkron.spring.support.Transaction;
 import io.sinkron.spring.support.Transactions;
 import java.util.Objects;
@@ -36,8 +39,15 @@ final class LockInterceptor implements MethodInterceptor {
     @Override
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
         LockedMethod method = methods.apply(call);
+        if (method.kind().isReactive()) {
+            return LockedSubscription.result(
+                    new Invocation(call, method.kind(), CurrentLock::proceedWithoutLock),
+                    () -> node.get().locks(),
+                    () -> method.request(call.getArguments(), context),
+                    request -> observations.lockWait(method.name(), request.lock()));
+        }
         LockRequest request = method.request(call.getArguments(), context);
-        if (method.isAsync()) {
+        if (method.kind() == ResultKind.FUTURE) {
             // The thread may call again while this call still holds the lock, and must then wait.
             return invokeAsync(call, method, request.owner("call-" + UUID.randomUUID()));
         }

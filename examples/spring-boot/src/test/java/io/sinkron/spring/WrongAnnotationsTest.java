@@ -56,7 +56,7 @@ class WrongAnnotationsTest {
         void couldNotResolvePlaceholder() {}
 
         @WithLock("a")
-        reactor.core.publisher.Mono<String> returnACompletableFuture() {
+        org.reactivestreams.Publisher<String> returnACompletableFuture() {
             return reactor.core.publisher.Mono.empty();
         }
 

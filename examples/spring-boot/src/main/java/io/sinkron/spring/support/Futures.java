@@ -1,7 +1,9 @@
 package io.sinkron.spring.support;
 
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +26,18 @@ public final class Futures {
                 throw own;
             }
             throw failed;
+        }
+    }
+
+    /** Waits for the application's work, and throws its own failure. An interrupt cancels the work. */
+    public static void await(CompletableFuture<?> work) throws Throwable {
+        try {
+            work.get();
+        } catch (ExecutionException failed) {
+            throw Objects.requireNonNullElse(failed.getCause(), failed);
+        } catch (InterruptedException stopped) {
+            work.cancel(true);
+            throw stopped;
         }
     }
 

@@ -1,0 +1,107 @@
+package io.sinkron.spring.reactive;
+
+import io.sinkron.lock.LockHandle;
+import io.sinkron.spring.support.LostLocks;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
+
+/** The lock of one subscription to a method's result. It travels in Reactor's context. Thread-safe. */
+@NullMarked
+public final class HeldLock {
+    private final LockHandle handle;
+    private final Scope scope;
+    private final Hold call;
+    private final @Nullable Scope callersTransaction;
+    private final UnaryOperator<LockHandle> nested;
+    private final @Nullable HeldLock outer;
+    private volatile boolean hasCommitted;
+
+    /**
+     * @param call keeps the lock for this subscription, and for the transactions that begin within it
+     * @param nested decorates the handles of the locked methods that this one calls
+     */
+    HeldLock(
+            LockHandle handle,
+            String owner,
+            Hold call,
+            @Nullable Scope callersTransaction,
+            UnaryOperator<LockHandle> nested,
+            @Nullable HeldLock outer) {
+        this.handle = handle;
+        this.scope = Scope.of(owner);
+        this.call = call;
+        this.callersTransaction = callersTransaction;
+        this.nested = nested;
+        this.outer = outer;
+    }
+
+    /** Returns the lock of the innermost method that encloses a subscriber. */
+    public static Optional<HeldLock> innermost(ContextView context) {
+        return context.getOrEmpty(HeldLock.class);
+    }
+
+    /** Returns the locks of all methods that enclose a subscriber, the innermost first. */
+    static Stream<HeldLock> all(ContextView context) {
+        return Stream.iterate(innermost(context).orElse(null), Objects::nonNull, lock -> lock.outer);
+    }
+
+    public LockHandle handle() {
+        return handle;
+    }
+
+    Scope scope() {
+        return scope;
+    }
+
+    Hold call() {
+        return call;
+    }
+
+    UnaryOperator<LockHandle> nested() {
+        return nested;
+    }
+
+    /** Whether this transaction was active when the method was called, and so ends after the method. */
+    boolean isWithin(Scope transaction) {
+        return transaction.equals(callersTransaction);
+    }
+
+    void committed() {
+        hasCommitted = true;
+    }
+
+    /** Calls the method at the subscription, with this lock as the current one. Fails if the lock is lost. */
+    Flux<Object> run(Invocation method) {
+        return Flux.defer(() -> invoke(method))
+                .doOnNext(value -> check())
+                .concatWith(Mono.fromRunnable(this::check))
+                .contextWrite(Context.of(HeldLock.class, this));
+    }
+
+    private Flux<Object> invoke(Invocation method) {
+        // A cancel from another thread must not release the lock while the method's body runs.
+        if (!call.enter()) {
+            return Flux.empty();
+        }
+        try {
+            return method.proceed();
+        } finally {
+            var unused = call.leave();
+        }
+    }
+
+    /** After a commit, an exception would make the caller repeat work that is done. */
+    private void check() {
+        if (!hasCommitted) {
+            LostLocks.check(handle);
+        }
+    }
+}

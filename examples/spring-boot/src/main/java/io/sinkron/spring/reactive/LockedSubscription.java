@@ -1,0 +1,156 @@
+package io.sinkron.spring.reactive;
+
+import io.micrometer.observation.Observation;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockRequest;
+import io.sinkron.lock.LockService;
+import io.sinkron.spring.support.Futures;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
+
+/**
+ * One subscription to the result of a {@code WithLock} method. It acquires the lock without blocking, calls the method,
+ * and releases the lock after a completion, an error or a cancel.
+ *
+ * <p>It is a new owner, unless it runs within a method of the same lock or within a transaction: see {@link Scope}. One
+ * owner for a whole chain of calls would let the concurrent calls of a batch hold the same lock together. Thread-safe.
+ */
+@NullMarked
+public final class LockedSubscription {
+    private final LockService locks;
+    private final LockRequest request;
+    private final ContextView context;
+    private final @Nullable ReactiveTransaction transaction;
+    private final @Nullable Scope scope;
+    private final String owner;
+    private final Hold call = new Hold(this::release);
+
+    /** The turn and the lock, as far as they are granted. */
+    private final List<Hold> grants = new ArrayList<>(2);
+
+    private boolean isReleased;
+    private @Nullable CompletableFuture<Void> ended;
+
+    private record Grant(LockHandle handle, Hold hold) {}
+
+    private LockedSubscription(
+            LockService locks, LockRequest request, ContextView context, @Nullable ReactiveTransaction transaction) {
+        this.locks = locks;
+        this.request = request;
+        this.context = context;
+        this.transaction = transaction;
+        this.scope = HeldLock.all(context)
+                .filter(enclosing -> enclosing.handle().name().equals(request.lock()))
+                .map(HeldLock::scope)
+                .findFirst()
+                .orElse(transaction == null ? null : transaction.scope());
+        this.owner = scope == null ? Scope.newId() : scope.owner();
+    }
+
+    /**
+     * Returns the result of a locked method. Nothing happens before a subscription.
+     *
+     * @param waits creates the observation of a wait for the lock
+     */
+    public static Object result(
+            Invocation method,
+            Supplier<LockService> locks,
+            Supplier<LockRequest> requests,
+            Function<LockRequest, Observation> waits) {
+        return Results.fromFlux(method.kind(), Flux.deferContextual(context -> {
+            LockRequest request = requests.get();
+            return ReactiveTransactions.join()
+                    .flatMapMany(transaction -> new LockedSubscription(
+                                    locks.get(), request, context, transaction.orElse(null))
+                            .run(method, waits.apply(request)));
+        }));
+    }
+
+    private Flux<Object> run(Invocation method, Observation wait) {
+        wait.parentObservation(context.getOrDefault(Results.OBSERVATION, null));
+        Mono<Object> released = Mono.defer(() -> Hold.await(end())).then(Mono.empty());
+        return Mono.using(wait::start, started -> acquire().doOnError(wait::error), Observation::stop)
+                .flatMapMany(grant -> held(grant).run(method))
+                .onErrorResume(failure -> released.then(Mono.error(failure)))
+                .concatWith(released)
+                .doFinally(signal -> {
+                    var unused = end();
+                });
+    }
+
+    private Mono<Grant> acquire() {
+        if (scope == null) {
+            return ask(request.owner(owner));
+        }
+        long beganNanos = System.nanoTime();
+        return ask(scope.turn(request)).flatMap(turn -> {
+            Duration left = request.maxWait().minusNanos(System.nanoTime() - beganNanos);
+            return ask(request.owner(owner).maxWait(left.isNegative() ? Duration.ZERO : left));
+        });
+    }
+
+    /** Reactor drops a value that meets a cancel, so each grant is noted before it is emitted. */
+    private Mono<Grant> ask(LockRequest wanted) {
+        return Mono.create(sink -> {
+            CompletableFuture<LockHandle> asked = locks.lockAsync(wanted);
+            sink.onCancel(() -> asked.cancel(false));
+            var unused = asked.whenComplete((handle, failure) -> {
+                if (failure != null) {
+                    sink.error(Futures.cause(failure));
+                    return;
+                }
+                Hold hold = new Hold(handle::closeAsync);
+                if (note(hold)) {
+                    sink.success(new Grant(handle, hold));
+                } else {
+                    var unusedRelease = hold.leave();
+                }
+            });
+        });
+    }
+
+    private synchronized boolean note(Hold grant) {
+        return !isReleased && grants.add(grant);
+    }
+
+    private HeldLock held(Grant grant) {
+        Optional<HeldLock> outer = HeldLock.innermost(context);
+        UnaryOperator<LockHandle> nested = outer.map(HeldLock::nested).orElse(UnaryOperator.identity());
+        HeldLock lock = new HeldLock(
+                nested.apply(grant.handle()),
+                owner,
+                call,
+                transaction == null ? null : transaction.scope(),
+                nested,
+                outer.orElse(null));
+        if (transaction != null) {
+            // The caller's transaction keeps the lock and not the turn, which its next call needs.
+            transaction.keep(lock, grant.hold());
+        }
+        return lock;
+    }
+
+    /** Ends this subscription's own use of the lock. Only the first call acts. */
+    private synchronized CompletableFuture<Void> end() {
+        if (ended == null) {
+            ended = call.leave();
+        }
+        return ended;
+    }
+
+    private synchronized CompletableFuture<Void> release() {
+        isReleased = true;
+        return CompletableFuture.allOf(grants.stream().map(Hold::leave).toArray(CompletableFuture<?>[]::new));
+    }
+}

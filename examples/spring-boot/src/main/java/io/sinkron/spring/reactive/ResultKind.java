@@ -1,0 +1,90 @@
+package io.sinkron.spring.reactive;
+
+import java.lang.reflect.Method;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.NullMarked;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.MethodParameter;
+import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.util.Assert;
+import org.springframework.util.ClassUtils;
+
+/** How a method reports the end of its work. Loads no class of Reactor or Kotlin. */
+@NullMarked
+public enum ResultKind {
+    /** The method blocks, or has an asynchronous result that the starter doesn't support. */
+    OTHER,
+    FUTURE,
+    MONO,
+    FLUX,
+    FLOW,
+    SUSPENDING;
+
+    static final String FLOW_CLASS = "kotlinx.coroutines.flow.Flow";
+
+    /** Spring needs kotlinx-coroutines-reactor to convert between coroutines and Reactor. */
+    private static final boolean HAS_BRIDGE =
+            ClassUtils.isPresent("kotlinx.coroutines.reactor.MonoKt", ResultKind.class.getClassLoader());
+
+    /** Returns the kind of a method. */
+    public static ResultKind of(Method method) {
+        if (KotlinDetector.isSuspendingFunction(method)) {
+            return canCallSuspending() && !isAsynchronous(declaredType(method)) ? SUSPENDING : OTHER;
+        }
+        Class<?> type = method.getReturnType();
+        return switch (type.getName()) {
+            case "reactor.core.publisher.Mono" -> MONO;
+            case "reactor.core.publisher.Flux" -> FLUX;
+            case FLOW_CLASS -> HAS_BRIDGE ? FLOW : OTHER;
+            default -> type == CompletableFuture.class || type == CompletionStage.class ? FUTURE : OTHER;
+        };
+    }
+
+    /**
+     * Returns the kind of an annotated method.
+     *
+     * @throws IllegalArgumentException if the method suspends, and the starter can't follow it to its end
+     */
+    public static ResultKind checked(Method method) {
+        ResultKind kind = of(method);
+        Assert.isTrue(
+                kind == SUSPENDING || !KotlinDetector.isSuspendingFunction(method),
+                canCallSuspending()
+                        ? "the function suspends and also has an asynchronous result; remove suspend, or await the result"
+                        : "suspending functions need kotlinx-coroutines-reactor and kotlin-reflect; add these libraries");
+        return kind;
+    }
+
+    private static boolean canCallSuspending() {
+        return HAS_BRIDGE && KotlinDetector.isKotlinReflectPresent();
+    }
+
+    /** Whether a result of this type stands for work that ends later. */
+    public static boolean isAsynchronous(Class<?> type) {
+        return Future.class.isAssignableFrom(type)
+                || CompletionStage.class.isAssignableFrom(type)
+                || ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null;
+    }
+
+    /** Whether the method returns a {@code Flow} in an application that lacks kotlinx-coroutines-reactor. */
+    public static boolean isFlowWithoutBridge(Method method) {
+        return !HAS_BRIDGE && method.getReturnType().getName().equals(FLOW_CLASS);
+    }
+
+    /** Returns the type of the result as the source declares it, which is void for Kotlin's {@code Unit}. */
+    public static Class<?> declaredType(Method method) {
+        return new MethodParameter(method, -1).getParameterType();
+    }
+
+    /** Returns the number of parameters that the source declares, without a suspending function's continuation. */
+    public static int declaredParameters(Method method) {
+        return method.getParameterCount() - (KotlinDetector.isSuspendingFunction(method) ? 1 : 0);
+    }
+
+    /** Whether the work begins with each subscription to the result. */
+    public boolean isReactive() {
+        return this != OTHER && this != FUTURE;
+    }
+}

@@ -1,0 +1,47 @@
+package io.sinkron.spring.reactive;
+
+import io.sinkron.lock.LockRequest;
+import java.nio.charset.StandardCharsets;
+import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * A locked method or a transaction, whose calls acquire locks as one owner so that they don't wait for it.
+ *
+ * <p>The cluster grants a lock to all calls of one owner, even if they run concurrently. They therefore take turns
+ * through a second lock, which each acquires as an owner of its own.
+ *
+ * @param id distinguishes nested scopes that have the same owner
+ */
+@NullMarked
+record Scope(String owner, String id) {
+    /** A random UUID would read from a device, and so block an event loop. */
+    private static final String PREFIX =
+            "call-" + Long.toHexString(ThreadLocalRandom.current().nextLong()) + "-";
+
+    private static final AtomicLong COUNT = new AtomicLong();
+
+    /** So many characters fit into a lock's 512 bytes together with a digest and an id. */
+    private static final int MAX_NAME_CHARACTERS = 100;
+
+    /** Returns a new scope. */
+    static Scope of(String owner) {
+        return new Scope(owner, newId());
+    }
+
+    static String newId() {
+        return PREFIX + COUNT.incrementAndGet();
+    }
+
+    /** Returns the request for the turn of one call within this scope. */
+    LockRequest turn(LockRequest request) {
+        String name = request.lock();
+        if (name.codePointCount(0, name.length()) > MAX_NAME_CHARACTERS) {
+            name = name.substring(0, name.offsetByCodePoints(0, MAX_NAME_CHARACTERS))
+                    + UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
+        }
+        return LockRequest.of(name + "#" + id, request.mode()).maxWait(request.maxWait());
+    }
+}

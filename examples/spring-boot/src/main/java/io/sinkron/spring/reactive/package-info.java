@@ -1,0 +1,12 @@
+/**
+ * Runs the annotated methods that return a {@code Mono}, a {@code Flux} or a {@code Flow}, or that suspend. This package
+ * is internal, and any class here may change in any release.
+ *
+ * <p>Reactor, Kotlin and spring-tx are optional. {@link io.sinkron.spring.reactive.ResultKind} needs none of them, and
+ * the other classes are loaded only for a method that it calls reactive. No class uses Kotlin, because Spring turns a
+ * coroutine into a {@code Mono} before any advice sees it.
+ */
+@NullMarked
+package io.sinkron.spring.reactive;
+
+import org.jspecify.annotations.NullMarked;
