@@ -9,18 +9,22 @@ import org.jspecify.annotations.NullMarked;
 /**
  * The calls of {@link RunOnce} methods that wait or run at this instance. Spring's thread pool makes a schedule's next
  * call only when the last one has returned. Its scheduler for virtual threads doesn't wait, so after a slow run the
- * calls for all missed ticks would run in a burst. This class holds such a scheduler to the pool's rule. Thread-safe.
+ * calls for all missed ticks would run in a burst. This class holds such a scheduler to the pool's rule. Spring never
+ * waits for a reactive job either, and each of its calls occupies a thread, so it has one call at a time. Thread-safe.
  */
 @NullMarked
 final class CallsInProgress {
     /** The tick of each call, by the name of its job. */
     private final Map<String, List<Long>> ticks = new HashMap<>();
 
-    /** Notes a call and returns true, unless each of the job's schedules has a call for an earlier tick in progress. */
+    /** Notes a call and returns true, unless the job's calls in progress leave no room for it. */
     synchronized boolean tryBegin(ScheduledJob job, long tick) {
         List<Long> calls = ticks.computeIfAbsent(job.name(), first -> new ArrayList<>());
         long earlier = calls.stream().filter(other -> other < tick).distinct().count();
-        if (!job.schedules().isEmpty() && earlier >= job.schedules().size()) {
+        boolean isBusy = job.kind().isReactive()
+                ? !calls.isEmpty()
+                : !job.schedules().isEmpty() && earlier >= job.schedules().size();
+        if (isBusy) {
             return false;
         }
         calls.add(tick);

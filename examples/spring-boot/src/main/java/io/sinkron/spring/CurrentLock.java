@@ -64,7 +64,7 @@ public final class CurrentLock {
             Object result = call.proceed();
             // After a commit, an exception would make the caller repeat work that is done.
             if (!current.hasCommitted) {
-                checkHeld(handle);
+                LostLocks.check(handle);
             }
             return result;
         } finally {
@@ -100,12 +100,8 @@ public final class CurrentLock {
     /** Refuses a commit on this thread if one of its locks is lost. */
     static void beforeCommit() {
         for (CurrentLock lock = INNERMOST.get(); lock != null; lock = lock.outer) {
-            checkHeld(lock.handle);
+            LostLocks.check(lock.handle);
             lock.hasCommitted = true;
         }
-    }
-
-    static void checkHeld(LockHandle handle) {
-        LostLocks.check(handle);
     }
 }

@@ -7,6 +7,7 @@ import io.sinkron.lock.LockRequest;
 import io.sinkron.spring.reactive.Invocation;
 import io.sinkron.spring.reactive.LockedSubscription;
 import io.sinkron.spring.reactive.ResultKind;
+import io.sinkron.spring.support.LostLocks;
 import io.sinkron.spring.support.Transaction;
 import io.sinkron.spring.support.Transactions;
 import java.util.Objects;
@@ -59,7 +60,7 @@ final class LockInterceptor implements MethodInterceptor {
             // The method's own transaction is over, so one that is found here is the caller's.
             Transaction transaction = Transactions.current();
             if (transaction != null) {
-                transaction.hold(() -> CurrentLock.checkHeld(lock), lock::close);
+                transaction.hold(() -> LostLocks.check(lock), lock::close);
             } else {
                 lock.close();
             }
@@ -85,7 +86,7 @@ final class LockInterceptor implements MethodInterceptor {
         // The caller gets a copy: a dependent stage that is cancelled would skip its action, and keep the lock.
         return work.whenComplete((value, failure) -> {
                     try {
-                        CurrentLock.checkHeld(lock);
+                        LostLocks.check(lock);
                     } finally {
                         var unused = lock.closeAsync();
                     }

@@ -23,6 +23,9 @@ import org.jspecify.annotations.NullMarked;
  * error, and doesn't reach the caller, whose work is committed. Where that is not acceptable, use an outbox, such as
  * the event registry of Spring Modulith.
  *
+ * <p>Reactive transactions are not covered. There a send blocks its thread, happens immediately, and is not undone by a
+ * rollback. Use {@link MessageQueue#sendAsync} after the commit, or an outbox.
+ *
  * <p>A {@code String} is sent as UTF-8, {@code byte[]} and {@link Bytes} as they are, and other values as the JSON of
  * their class. Thread-safe.
  */

@@ -1,10 +1,13 @@
 package io.sinkron.spring;
 
+import io.micrometer.observation.Observation;
 import io.sinkron.Sinkron;
 import io.sinkron.SinkronException;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockService;
 import io.sinkron.service.job.JobRules;
+import io.sinkron.spring.reactive.Results;
+import java.lang.reflect.Method;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -12,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +30,7 @@ import org.springframework.context.event.EventListener;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 import org.springframework.scheduling.support.ScheduledMethodRunnable;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Lets a starting instance take over the latest tick of a {@link RunOnce#untilDone} job, if that tick has begun and not
@@ -45,6 +50,7 @@ final class UnfinishedTicks implements SchedulingConfigurer {
     private final Clock clock;
     private final List<Job> jobs = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
+    private final List<CompletableFuture<?>> subscriptions = new ArrayList<>();
     private boolean hasStarted;
     private volatile boolean isClosed;
 
@@ -95,6 +101,7 @@ final class UnfinishedTicks implements SchedulingConfigurer {
         if (event.getApplicationContext() == context) {
             isClosed = true;
             threads.forEach(Thread::interrupt);
+            subscriptions.forEach(subscription -> subscription.cancel(true));
         }
     }
 
@@ -153,9 +160,28 @@ final class UnfinishedTicks implements SchedulingConfigurer {
                 // A later call would count for the next tick, and could run it up to a minute early.
                 if (job.schedule.tick(clock.millis()) == tick) {
                     LOG.info("Job '{}' takes over its tick {}", job.schedule.name(), Instant.ofEpochMilli(tick));
-                    super.run();
+                    if (job.schedule.kind().isReactive()) {
+                        subscribe(job, getMethod());
+                    } else {
+                        super.run();
+                    }
                 }
             }
         };
+    }
+
+    /** Like Spring, this doesn't occupy the scheduler while a reactive job runs, and cancels the job at the shutdown. */
+    private synchronized void subscribe(Job job, Method method) {
+        if (isClosed) {
+            return;
+        }
+        try {
+            ReflectionUtils.makeAccessible(method);
+            // The job logs and reports its own failure.
+            subscriptions.add(
+                    Results.subscribe(method, job.bean, new Object[0], job.schedule.kind(), Observation.NOOP));
+        } catch (ReflectiveOperationException failed) {
+            ReflectionUtils.handleReflectionException(failed);
+        }
     }
 }

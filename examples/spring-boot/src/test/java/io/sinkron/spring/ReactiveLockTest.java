@@ -9,10 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.sinkron.NodeId;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationHandler;
 import io.micrometer.observation.ObservationRegistry;
+import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockMode;
@@ -259,7 +259,7 @@ class ReactiveLockTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("slow")
-    void anOutageHoldsTheEndBackForTwoSecondsOnly(boolean fails) {
+    void anOutageHoldsTheEndBackForTwoSecondsOnly(boolean fails) throws IOException {
         NodeId name = NodeId.of("client");
         try (TestCluster cluster = TestCluster.start(1);
                 // The session of a client that the cluster adds would end within the two seconds.
@@ -502,7 +502,8 @@ class ReactiveLockTest {
     @Test
     void transactionsWithoutLocksEndAsBefore() {
         assertEquals("done", bank.inTransaction(ReactiveLockTest::done).block(PATIENCE));
-        assertInstanceOf(ArithmeticException.class, failure(bank.inTransaction(() -> Mono.error(new ArithmeticException()))));
+        assertInstanceOf(
+                ArithmeticException.class, failure(bank.inTransaction(() -> Mono.error(new ArithmeticException()))));
         assertEquals(
                 "done", bank.allInTransaction(done().concatWith(Mono.never())).blockFirst(PATIENCE));
         assertEquals(List.of("commit", "rollback", "rollback"), transactions.ends);

@@ -26,20 +26,21 @@ public final class HeldLock {
 
     /**
      * @param call keeps the lock for this subscription, and for the transactions that begin within it
-     * @param nested decorates the handles of the locked methods that this one calls
+     * @param nested decorates the handles of the locked methods that a job calls; null unless this is a job
      */
     HeldLock(
             LockHandle handle,
             String owner,
             Hold call,
             @Nullable Scope callersTransaction,
-            UnaryOperator<LockHandle> nested,
+            @Nullable UnaryOperator<LockHandle> nested,
             @Nullable HeldLock outer) {
-        this.handle = handle;
+        // A locked method within a job hides the job's lock, so its own must tell of the job's stop.
+        this.handle = outer == null ? handle : outer.nested.apply(handle);
         this.scope = Scope.of(owner);
         this.call = call;
         this.callersTransaction = callersTransaction;
-        this.nested = nested;
+        this.nested = nested != null ? nested : outer != null ? outer.nested : UnaryOperator.identity();
         this.outer = outer;
     }
 
@@ -63,10 +64,6 @@ public final class HeldLock {
 
     Hold call() {
         return call;
-    }
-
-    UnaryOperator<LockHandle> nested() {
-        return nested;
     }
 
     /** Whether this transaction was active when the method was called, and so ends after the method. */

@@ -8,11 +8,9 @@ import io.sinkron.spring.support.Futures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -125,15 +123,13 @@ public final class LockedSubscription {
     }
 
     private HeldLock held(Grant grant) {
-        Optional<HeldLock> outer = HeldLock.innermost(context);
-        UnaryOperator<LockHandle> nested = outer.map(HeldLock::nested).orElse(UnaryOperator.identity());
         HeldLock lock = new HeldLock(
-                nested.apply(grant.handle()),
+                grant.handle(),
                 owner,
                 call,
                 transaction == null ? null : transaction.scope(),
-                nested,
-                outer.orElse(null));
+                null,
+                HeldLock.innermost(context).orElse(null));
         if (transaction != null) {
             // The caller's transaction keeps the lock and not the turn, which its next call needs.
             transaction.keep(lock, grant.hold());

@@ -1,0 +1,121 @@
+package io.sinkron.spring.reactive;
+
+import io.micrometer.observation.Observation;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.spring.support.Futures;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.FluxSink;
+
+/**
+ * One subscription to the result of a {@code RunOnce} method. The rules of a job are blocking code, so the subscription
+ * runs them on a thread of its own, which a cancel interrupts. That thread waits for the method's result in each attempt.
+ */
+@NullMarked
+public final class JobSubscription {
+    private final Invocation method;
+    private final FluxSink<Object> sink;
+    private final @Nullable Scope callersTransaction;
+    private final String owner = Scope.newId();
+
+    /** The blocking part of one call of a job. */
+    public interface Call {
+        void run() throws Throwable;
+    }
+
+    private JobSubscription(Invocation method, FluxSink<Object> sink, @Nullable Scope callersTransaction) {
+        this.method = method;
+        this.sink = sink;
+        this.callersTransaction = callersTransaction;
+    }
+
+    /**
+     * Returns the result of a job's method, which has no values.
+     *
+     * @param calls prepares the call of each subscription, on the subscriber's thread
+     */
+    public static Object result(Invocation method, String job, Function<JobSubscription, Call> calls) {
+        return Results.fromFlux(
+                method.kind(),
+                ReactiveTransactions.join()
+                        .flatMapMany(transaction -> Flux.create(sink -> {
+                            JobSubscription subscription = new JobSubscription(
+                                    method,
+                                    sink,
+                                    transaction.map(ReactiveTransaction::scope).orElse(null));
+                            subscription.start(job, calls.apply(subscription));
+                        })));
+    }
+
+    private void start(String job, Call call) {
+        Thread thread = new Thread(() -> run(call), "sinkron-job-" + job);
+        thread.setDaemon(true);
+        thread.start();
+        sink.onCancel(thread::interrupt);
+    }
+
+    private void run(Call call) {
+        try {
+            call.run();
+            sink.complete();
+        } catch (Throwable failed) {
+            // The call has logged its failure, and Reactor would log an error that has no subscriber again.
+            if (!sink.isCancelled()) {
+                sink.error(failed);
+            }
+        }
+    }
+
+    /** Returns the owner of the job's lock, which the locked methods within the job share. */
+    public String owner() {
+        return owner;
+    }
+
+    /** Whether a reactive job or a reactive locked method has subscribed. */
+    public boolean isNested() {
+        return HeldLock.innermost(sink.contextView()).isPresent();
+    }
+
+    /** Returns the subscriber's observation. */
+    public @Nullable Observation parent() {
+        return sink.contextView().getOrDefault(Results.OBSERVATION, null);
+    }
+
+    /**
+     * Calls the method, and waits for its result and for the transactions within it.
+     *
+     * @param nested decorates the handles of the locked methods that the job calls
+     * @throws InterruptedException after a cancel
+     */
+    public void attempt(LockHandle lock, UnaryOperator<LockHandle> nested, Observation observation) throws Throwable {
+        if (sink.isCancelled()) {
+            throw new InterruptedException("the job was cancelled");
+        }
+        CompletableFuture<Void> idle = new CompletableFuture<>();
+        Hold call = new Hold(() -> {
+            idle.complete(null);
+            return idle;
+        });
+        lock.onLost(() -> idle.complete(null));
+        HeldLock outer = HeldLock.innermost(sink.contextView()).orElse(null);
+        HeldLock held = new HeldLock(lock, owner, call, callersTransaction, nested, outer);
+        try {
+            CompletableFuture<Void> result = held.run(method)
+                    .contextWrite(context -> context.putAll(sink.contextView()).put(Results.OBSERVATION, observation))
+                    .then()
+                    .toFuture();
+            if (sink.isCancelled()) {
+                // The method's body has run on this thread, and may have cleared the interrupt.
+                Thread.currentThread().interrupt();
+            }
+            Futures.await(result);
+        } finally {
+            // After a cancel, a transaction may still be ending.
+            call.leave().thenCompose(none -> idle).join();
+        }
+    }
+}
