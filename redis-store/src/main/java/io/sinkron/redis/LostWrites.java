@@ -194,7 +194,8 @@ final class LostWrites {
             lost(
                     "",
                     "Redis has lost all keys '" + prefix + ":…' (FLUSHALL, or a restart without its data), and the"
-                            + " cluster goes on with empty queues and caches");
+                            + " cluster continues with empty queues and caches. The queues have also lost their pauses"
+                            + " and settings, including their bounds and dead-letter queues, so configure them again");
         }
         List<Finding> findings = new ArrayList<>(losses.size());
         losses.values().forEach(loss -> findings.add(loss.finding()));

@@ -224,10 +224,9 @@ final class RedisDialer {
         private CompletableFuture<T> prepare(C connection) {
             return CompletableFuture.completedFuture(connection)
                     .thenComposeAsync(preparation, loop)
-                    .whenComplete((ready, refusal) -> {
-                        if (refusal != null) {
-                            close(connection);
-                        }
+                    .exceptionallyCompose(failure -> {
+                        close(connection);
+                        return CompletableFuture.failedFuture(StoreErrors.afterHandshake(failure));
                     });
         }
     }

@@ -7,7 +7,9 @@ import io.netty.channel.ConnectTimeoutException;
 import io.netty.resolver.dns.DnsNameResolverTimeoutException;
 import io.sinkron.spi.Reconnection.Sign;
 import io.sinkron.spi.StoreException;
+import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -92,13 +94,33 @@ final class StoreErrors {
     /** An attempt to connect got no answer, from the name servers or from the server. A packet may have been lost. */
     static boolean isSilence(Throwable error) {
         Throwable root = root(error);
-        return root instanceof TimeoutException
+        return Stream.iterate(error, Objects::nonNull, Throwable::getCause).anyMatch(CutShort.class::isInstance)
+                || root instanceof TimeoutException
                 || root instanceof RedisCommandTimeoutException
                 || root instanceof ConnectTimeoutException
                 || root instanceof DnsNameResolverTimeoutException
                 // Lettuce closes a channel that is still connecting when the time of its handshake is over.
                 || root instanceof ClosedChannelException
                 || Stream.of(root.getSuppressed()).anyMatch(StoreErrors::isSilence);
+    }
+
+    /**
+     * Returns the failure of a new connection's first commands, which counts as a silence if the connection has broken.
+     * Lettuce ignores failures of its handshake's last commands, so it reports a connection as open that has ended or
+     * timed out there. The server has accepted the password by then, so the cause is no mistake in the URI.
+     */
+    static Throwable afterHandshake(Throwable error) {
+        Throwable root = root(error);
+        boolean isBroken = root instanceof IOException || root.getClass() == RedisException.class;
+        return isBroken ? new CutShort(unwrap(error)) : error;
+    }
+
+    private static final class CutShort extends RedisException {
+        private static final long serialVersionUID = 1;
+
+        CutShort(Throwable cause) {
+            super(cause.getMessage(), cause);
+        }
     }
 
     /**

@@ -61,6 +61,13 @@ class RedisAddressTest {
     }
 
     @Test
+    void aHostWithAnUnderscoreKeepsItsPort() {
+        RedisURI uri =
+                new RedisAddress("redis://shop_redis_1:6380/2").servers(TIMEOUT).get(0);
+        assertEquals(List.of("shop_redis_1", 6380, 2), List.of(uri.getHost(), uri.getPort(), uri.getDatabase()));
+    }
+
+    @Test
     void anyPasswordIsReadWholeAndStaysOutOfTheAddress() {
         SplittableRandom random = new SplittableRandom(1);
         String alphabet = "Xy7/?#@:,;&=+[] ü";

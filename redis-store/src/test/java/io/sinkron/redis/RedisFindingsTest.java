@@ -113,6 +113,7 @@ class RedisFindingsTest {
             redis.command("FLUSHALL");
             await(stores.queueStore().belongsTo(1));
             awaitFinding(stores.queueStore()::findings, FindingCode.QUEUE_LOST_WRITES, "has lost all keys");
+            awaitFinding(stores.queueStore()::findings, FindingCode.QUEUE_LOST_WRITES, "bounds and dead-letter queues");
         }
     }
 

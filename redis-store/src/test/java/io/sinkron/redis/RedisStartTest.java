@@ -148,6 +148,33 @@ class RedisStartTest {
         await(started).close();
     }
 
+    /** Lettuce reports such a connection as open. How its first command fails depends on a race. */
+    @Test
+    void aConnectionThatEndsWithItsHandshakeIsTriedAgain() throws Exception {
+        try (TcpProxy proxy = new TcpProxy(redis)) {
+            for (int i = 0; i < 3; i++) {
+                proxy.cutAfterHandshake();
+                RedisStores.connect(proxy.uri(), RedisOptions.DEFAULT).close();
+            }
+        }
+        assertTrue(hasTriedAgain());
+    }
+
+    @Test
+    void aServerThatHangsUpBeforeAnyAnswerIsNotTriedAgain() throws Exception {
+        try (ServerSocket server = new ServerSocket(0, 8, LOOPBACK)) {
+            server.setSoTimeout(30_000);
+            String uri = "redis://127.0.0.1:" + server.getLocalPort();
+            CompletableFuture<RedisStores> started =
+                    CompletableFuture.supplyAsync(() -> connect(uri, RedisOptions.DEFAULT));
+            try (Socket client = server.accept()) {
+                assertTrue(client.getInputStream().read(new byte[1_024]) > 0);
+            }
+            assertThrows(CompletionException.class, started::join);
+        }
+        assertFalse(hasTriedAgain());
+    }
+
     private static RedisStores connect(String uri, RedisOptions options) {
         try {
             return RedisStores.connect(uri, options);

@@ -29,6 +29,7 @@ final class TcpProxy implements AutoCloseable {
     private volatile boolean isLateWanted;
     private volatile String target;
     private volatile boolean hidesCluster;
+    private volatile boolean cutsAfterHandshake;
 
     private static final class Link {
         final Socket client;
@@ -37,6 +38,9 @@ final class TcpProxy implements AutoCloseable {
 
         /** Whether the next thing that Redis says ends the connection. */
         volatile boolean isOver;
+
+        /** Whether the next thing that Redis says is passed on, and is the last. */
+        volatile boolean isLastAnswer;
 
         Link(Socket client, Socket redis) {
             this.client = client;
@@ -102,6 +106,11 @@ final class TcpProxy implements AutoCloseable {
         scriptsUntilCut.set(number);
     }
 
+    /** Ends the next connection right after the answer to the last command of Lettuce 7's handshake. */
+    void cutAfterHandshake() {
+        cutsAfterHandshake = true;
+    }
+
     /** Ends a connection at the next script call, which {@link #deliverLate} brings to Redis later. */
     void holdNextScript() {
         isLateWanted = true;
@@ -136,6 +145,10 @@ final class TcpProxy implements AutoCloseable {
         byte[] buffer = new byte[65_536];
         for (int size = in.read(buffer); size >= 0; size = in.read(buffer)) {
             String request = new String(buffer, 0, size, StandardCharsets.ISO_8859_1);
+            if (cutsAfterHandshake && request.contains("MAINT_NOTIFICATIONS")) {
+                cutsAfterHandshake = false;
+                link.isLastAnswer = true;
+            }
             boolean isScript = request.contains("EVALSHA") || request.contains("FCALL");
             if (isScript && scriptsUntilCut.get() != NEVER && scriptsUntilCut.decrementAndGet() == 0) {
                 link.isOver = isCutBehind;
@@ -175,8 +188,13 @@ final class TcpProxy implements AutoCloseable {
             if (at >= 0) {
                 buffer[at + IS_CLUSTER.length() - 1] = '0';
             }
+            boolean isLast = link.isLastAnswer;
             if (!link.isMute) {
                 out.write(buffer, 0, size);
+            }
+            if (isLast) {
+                link.client.shutdownOutput();
+                return;
             }
         }
         link.close();
