@@ -4,6 +4,8 @@ import io.sinkron.NodeId;
 import io.sinkron.cluster.ClusterMember;
 import io.sinkron.cluster.ClusterService;
 import io.sinkron.common.Limits;
+import io.sinkron.examples.http.HostNames;
+import io.sinkron.examples.http.Pending;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -16,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
 import java.util.function.Consumer;
@@ -59,7 +60,7 @@ final class PeerEvents {
                     open.cancel(); // the token file has gained its first token above a monitor's
                     open = null;
                 }
-                if (open == null || open.ended.isDone()) {
+                if (open == null || open.hasEnded) {
                     streams.put(member.id(), new Stream(member));
                 }
             }
@@ -90,7 +91,8 @@ final class PeerEvents {
     }
 
     private final class Stream implements Flow.Subscriber<String> {
-        private final CompletableFuture<?> ended;
+        private final Pending<?> call;
+        private volatile boolean hasEnded;
         private final boolean hasKeys = access.seesKeys();
         private final StringBuilder event = new StringBuilder();
         private volatile Flow.Subscription lines;
@@ -98,15 +100,19 @@ final class PeerEvents {
         private final ArrayDeque<byte[]> recent = new ArrayDeque<>();
 
         Stream(ClusterMember member) {
-            HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(access.url(Api.http(member)) + "/events"));
+            HttpRequest.Builder request = HttpRequest.newBuilder();
             access.authorization().ifPresent(value -> request.header("Authorization", value));
-            ended = http.sendAsync(request.build(), answer -> {
+            HttpResponse.BodyHandler<Void> reader = answer -> {
                 if (answer.statusCode() != 200) {
                     LOG.debug("Node {} refuses its events with status {}", member.id(), answer.statusCode());
                     return HttpResponse.BodySubscribers.replacing(null);
                 }
                 return HttpResponse.BodySubscribers.fromLineSubscriber(this);
-            });
+            };
+            HttpClient client = http;
+            call = Pending.of(HostNames.resolveAsync(URI.create(access.url(Api.http(member)) + "/events")))
+                    .then(url -> Pending.of(client.sendAsync(request.uri(url).build(), reader)));
+            call.whenDone((answer, failure) -> hasEnded = true, Runnable::run);
         }
 
         void cancel() {
@@ -115,7 +121,7 @@ final class PeerEvents {
             if (open != null) {
                 open.cancel();
             }
-            ended.cancel(true);
+            call.cancel();
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.sinkron.examples.api;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.ClusterMember;
 import io.sinkron.cluster.ClusterService;
+import io.sinkron.examples.http.HostNames;
 import io.sinkron.examples.http.Pending;
 import io.sinkron.examples.http.Problem;
 import io.sinkron.examples.http.Problem.Outcome;
@@ -79,8 +80,7 @@ final class Relay {
                     "can't be reached: its address " + Api.http(member) + " leads to node " + cluster.self()
                             + "; start it with an --http that the other nodes can use"));
         }
-        return Optional.of(Pending.of(
-                        client().sendAsync(copy(request, member), HttpResponse.BodyHandlers.ofByteArray()))
+        return Optional.of(pass(request, member)
                 .map(Relay::answer)
                 .recover(failure -> away(member, "did not answer")
                         .outcome(request.method().equals("GET") ? Outcome.NOT_APPLIED : Outcome.UNKNOWN)
@@ -89,25 +89,29 @@ final class Relay {
 
     /** Asks a member's API on behalf of a request, with that request's token. */
     CompletableFuture<HttpResponse<byte[]>> get(Request request, ClusterMember member, String path, Duration timeout) {
-        HttpRequest.Builder get = HttpRequest.newBuilder(URI.create(access.url(Api.http(member)) + path))
-                .timeout(timeout);
+        HttpRequest.Builder get = HttpRequest.newBuilder().timeout(timeout);
         request.header("Authorization").ifPresent(token -> get.header("Authorization", token));
-        return client().sendAsync(get.build(), HttpResponse.BodyHandlers.ofByteArray());
+        return HostNames.resolveAsync(URI.create(access.url(Api.http(member)) + path))
+                .thenCompose(url -> send(get, url));
+    }
+
+    private CompletableFuture<HttpResponse<byte[]>> send(HttpRequest.Builder request, URI url) {
+        return client().sendAsync(request.uri(url).build(), HttpResponse.BodyHandlers.ofByteArray());
     }
 
     private static Problem away(ClusterMember member, String why) {
         return Problem.unavailable("node-away", "Node " + member.id() + " " + why, 1);
     }
 
-    private HttpRequest copy(Request request, ClusterMember member) {
+    private Pending<HttpResponse<byte[]>> pass(Request request, ClusterMember member) {
         try {
-            HttpRequest.Builder copy = HttpRequest.newBuilder(
-                            URI.create(access.url(Api.http(member)) + encoded(request.target())))
+            URI named = URI.create(access.url(Api.http(member)) + encoded(request.target()));
+            HttpRequest.Builder copy = HttpRequest.newBuilder()
                     .timeout(TIMEOUT)
                     .header(RELAYED, cluster.self().value())
                     .method(request.method(), HttpRequest.BodyPublishers.ofByteArray(request.body()));
             REQUEST_FIELDS.forEach(name -> request.header(name).ifPresent(value -> copy.header(name, value)));
-            return copy.build();
+            return Pending.of(HostNames.resolveAsync(named)).then(url -> Pending.of(send(copy, url)));
         } catch (IllegalArgumentException e) {
             throw ProblemException.badRequest(
                     AT,

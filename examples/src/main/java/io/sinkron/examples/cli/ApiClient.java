@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.sinkron.examples.http.HostNames;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
@@ -166,7 +167,7 @@ final class ApiClient {
      * @param node counted from 0, around and around
      */
     HttpConnection connection(int node) {
-        return new HttpConnection(URI.create(urls.get(node % urls.size())), tls);
+        return new HttpConnection(URI.create(urls.get(node % urls.size())), tls, HostNames::resolve);
     }
 
     /** Calls the node of a connection, and no other. Fails as {@link #call} does. */
@@ -199,7 +200,7 @@ final class ApiClient {
     }
 
     private JsonNode ask(String url, String method, String path, JsonNode body, String key, Duration patience) {
-        HttpRequest request = request(url + path, patience)
+        HttpRequest request = reach(url, () -> request(url + path, patience))
                 .header("Idempotency-Key", key)
                 .method(
                         method,
@@ -211,8 +212,9 @@ final class ApiClient {
         return answer(url, response.statusCode(), response.body());
     }
 
-    private HttpRequest.Builder request(String uri, Duration patience) {
-        HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create(uri)).timeout(patience);
+    private HttpRequest.Builder request(String uri, Duration patience) throws UnknownHostException {
+        HttpRequest.Builder builder =
+                HttpRequest.newBuilder(HostNames.resolve(URI.create(uri))).timeout(patience);
         token.ifPresent(value -> builder.header("Authorization", "Bearer " + value));
         return builder;
     }
@@ -247,6 +249,9 @@ final class ApiClient {
         String message = String.valueOf(failure.getMessage());
         if (message.contains("plaintext connection") || message.contains("unrecognized SSL message")) {
             return "it speaks no TLS; use http://";
+        }
+        if (message.contains("names matching IP address")) {
+            return message + "; Java checks the address if the host is an address, or a name with an underscore";
         }
         if (message.contains("received no bytes")) {
             return "it closed the connection without an answer; if it has TLS, use https://";

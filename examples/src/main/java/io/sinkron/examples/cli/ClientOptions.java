@@ -1,6 +1,7 @@
 package io.sinkron.examples.cli;
 
 import io.sinkron.examples.api.TokenLine;
+import io.sinkron.examples.http.HostNames;
 import io.sinkron.examples.server.Security;
 import java.io.IOException;
 import java.net.URI;
@@ -90,8 +91,7 @@ final class ClientOptions {
             throw wrong(given);
         }
         if (!Set.of("http", "https").contains(OptionValues.word(String.valueOf(uri.getScheme())))
-                || uri.getHost() == null
-                || uri.getPort() > 65_535) {
+                || !HostNames.hasHost(uri)) {
             throw wrong(given);
         }
         return url.endsWith("/") ? url.substring(0, url.length() - 1) : url;

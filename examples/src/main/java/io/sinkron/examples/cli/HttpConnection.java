@@ -33,6 +33,7 @@ public final class HttpConnection implements AutoCloseable {
 
     private final URI url;
     private final Optional<SSLContext> tls;
+    private final Resolver resolver;
     private final byte[] buffer = new byte[2_048];
     private int position;
     private int limit;
@@ -43,6 +44,11 @@ public final class HttpConnection implements AutoCloseable {
     /** The status and the body of an answer. */
     public record Answer(int status, String body) {}
 
+    /** Turns a URL into one whose host {@link URI#getHost} reports. */
+    interface Resolver {
+        URI resolve(URI url) throws IOException;
+    }
+
     /**
      * Creates a connection that opens with its first request.
      *
@@ -50,7 +56,12 @@ public final class HttpConnection implements AutoCloseable {
      * @param tls the trusted authorities; empty for those that the JVM knows
      */
     public HttpConnection(URI url, Optional<SSLContext> tls) {
+        this(url, tls, same -> same);
+    }
+
+    HttpConnection(URI url, Optional<SSLContext> tls, Resolver resolver) {
         this.url = url;
+        this.resolver = resolver;
         this.tls = tls;
     }
 
@@ -64,13 +75,14 @@ public final class HttpConnection implements AutoCloseable {
             return socket;
         }
         boolean isSecure = url.getScheme().equalsIgnoreCase("https");
-        int port = url.getPort() >= 0 ? url.getPort() : isSecure ? 443 : 80;
+        URI target = resolver.resolve(url);
+        int port = target.getPort() >= 0 ? target.getPort() : isSecure ? 443 : 80;
         Socket plain = new Socket();
         try {
-            plain.connect(new InetSocketAddress(url.getHost(), port), CONNECT_MILLIS);
+            plain.connect(new InetSocketAddress(target.getHost(), port), CONNECT_MILLIS);
             plain.setTcpNoDelay(true);
             plain.setSoTimeout(CONNECT_MILLIS);
-            socket = isSecure ? secure(plain, port) : plain;
+            socket = isSecure ? secure(plain, target.getHost(), port) : plain;
             return socket;
         } catch (IOException e) {
             plain.close();
@@ -78,10 +90,10 @@ public final class HttpConnection implements AutoCloseable {
         }
     }
 
-    private Socket secure(Socket plain, int port) throws IOException {
+    private Socket secure(Socket plain, String host, int port) throws IOException {
         SSLSocketFactory factory =
                 tls.map(SSLContext::getSocketFactory).orElseGet(() -> (SSLSocketFactory) SSLSocketFactory.getDefault());
-        SSLSocket secure = (SSLSocket) factory.createSocket(plain, url.getHost(), port, true);
+        SSLSocket secure = (SSLSocket) factory.createSocket(plain, host, port, true);
         SSLParameters parameters = secure.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         secure.setSSLParameters(parameters);
@@ -97,7 +109,8 @@ public final class HttpConnection implements AutoCloseable {
      */
     public Answer exchange(String method, String path, String fields, byte[] body, Duration patience)
             throws IOException {
-        String host = url.getPort() < 0 ? url.getHost() : url.getHost() + ":" + url.getPort();
+        URI target = resolver.resolve(url);
+        String host = target.getPort() < 0 ? target.getHost() : target.getHost() + ":" + target.getPort();
         ByteArrayOutputStream request = new ByteArrayOutputStream();
         request.writeBytes((method + " " + url.getRawPath() + path + " HTTP/1.1\r\nHost: " + host + "\r\n" + fields
                         + "Content-Length: " + body.length + "\r\n\r\n")
