@@ -1,6 +1,8 @@
 package io.sinkron.examples.cli;
 
 import io.sinkron.examples.demo.Demo;
+import io.sinkron.examples.http.OriginCheck;
+import io.sinkron.examples.server.HostPort;
 import io.sinkron.examples.server.StartException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -39,6 +41,15 @@ final class DemoCommand implements Callable<Integer> {
     private int httpPort;
 
     @Option(
+            names = "--http-host",
+            converter = OptionValues.Name.class,
+            defaultValue = "127.0.0.1",
+            paramLabel = "HOST",
+            description = "The address at which the HTTP APIs listen; 0.0.0.0 in a container. They need no token, and"
+                    + " any caller can stop the nodes. Default: ${DEFAULT-VALUE}")
+    private String httpHost;
+
+    @Option(
             names = "--data-dir",
             paramLabel = "DIR",
             description = "Where the nodes keep their logs. Default: a temporary directory that is removed at the end.")
@@ -62,10 +73,16 @@ final class DemoCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "Invalid value for option '--http-port': " + httpPort + " is not within 0 to " + MAX_PORT);
         }
+        if (!OriginCheck.isHost(httpHost)) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "Invalid value for option '--http-host': '" + httpHost
+                            + "' is not a host name or address; leave out the scheme, brackets and the port");
+        }
         Demo demo = Demo.start(
                 streams.out(),
                 Optional.ofNullable(dataDirectory),
-                httpPort,
+                new HostPort(httpHost, httpPort),
                 Optional.ofNullable(redis).map(RedisUri::text));
         Shutdown shutdown = Shutdown.onSignal(demo::close);
         int status = demo.play() ? 0 : 1;

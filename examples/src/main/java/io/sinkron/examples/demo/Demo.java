@@ -1,5 +1,6 @@
 package io.sinkron.examples.demo;
 
+import io.sinkron.examples.server.HostPort;
 import io.sinkron.examples.server.StartException;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -28,19 +29,25 @@ public final class Demo implements AutoCloseable {
         this.cluster = cluster;
     }
 
+    /** Starts three nodes that only this machine can reach. */
+    public static Demo start(PrintStream out, Optional<Path> dataDirectory, int httpPort, Optional<String> redis)
+            throws StartException {
+        return start(out, dataDirectory, new HostPort(DemoCluster.HOST, httpPort), redis);
+    }
+
     /**
      * Starts three nodes.
      *
      * @param dataDirectory where their logs go; empty for a temporary directory that {@link #close} removes
-     * @param httpPort of the first node, the others have the next ones; 0 for any free ones
+     * @param http the address of the first node's API; the others have the next ports, or any free ones for port 0
      * @param redis where queues and the cache's memory are kept; empty for the cluster's own replicated stores
      * @throws StartException if a port or directory can't be had
      */
-    public static Demo start(PrintStream out, Optional<Path> dataDirectory, int httpPort, Optional<String> redis)
+    public static Demo start(PrintStream out, Optional<Path> dataDirectory, HostPort http, Optional<String> redis)
             throws StartException {
         Path directory = dataDirectory.isPresent() ? dataDirectory.get() : temporary();
         try {
-            DemoCluster cluster = DemoCluster.start(directory, httpPort, redis);
+            DemoCluster cluster = DemoCluster.start(directory, http, redis);
             return new Demo(out, directory, dataDirectory.isEmpty(), redis.isEmpty(), cluster);
         } catch (StartException e) {
             if (dataDirectory.isEmpty()) {

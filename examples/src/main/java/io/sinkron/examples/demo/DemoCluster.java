@@ -24,7 +24,7 @@ import java.util.function.UnaryOperator;
 
 /** Three nodes of this process, each with a TCP transport, a log on disk and an HTTP port of its own. Thread-safe. */
 final class DemoCluster implements AutoCloseable {
-    private static final String HOST = "127.0.0.1";
+    static final String HOST = "127.0.0.1";
 
     /** Three nodes share the heap. */
     private static final int HEAP_PART = 8;
@@ -41,14 +41,19 @@ final class DemoCluster implements AutoCloseable {
 
     private DemoCluster() {}
 
+    /** Starts three nodes that only this machine can reach. */
+    static DemoCluster start(Path directory, int httpPort, Optional<String> redis) throws StartException {
+        return start(directory, new HostPort(HOST, httpPort), redis);
+    }
+
     /**
      * Starts three nodes.
      *
      * @param directory for one directory a node
-     * @param httpPort of the first node, the others have the next ones; 0 for any free ones
+     * @param http the address of the first node's API; the others have the next ports, or any free ones for port 0
      * @param redis where queues and the cache's memory are kept; empty for the cluster's own replicated stores
      */
-    static DemoCluster start(Path directory, int httpPort, Optional<String> redis) throws StartException {
+    static DemoCluster start(Path directory, HostPort http, Optional<String> redis) throws StartException {
         DemoCluster cluster = new DemoCluster();
         SortedMap<NodeId, HostPort> peers = freeAddresses();
         // Another directory is another cluster, and needs keys of its own.
@@ -72,7 +77,7 @@ final class DemoCluster implements AutoCloseable {
                                         Runtime.getRuntime().maxMemory() / HEAP_PART,
                                         Optional.empty(),
                                         true),
-                                new HostPort(HOST, httpPort == 0 ? 0 : httpPort + i),
+                                http.withPort(http.port() == 0 ? 0 : http.port() + i),
                                 LIMITS,
                                 Set.of(),
                                 Security.NONE));
@@ -145,7 +150,7 @@ final class DemoCluster implements AutoCloseable {
     synchronized Optional<String> urlOfAnotherThan(NodeId id) {
         return nodes.entrySet().stream()
                 .filter(node -> !node.getKey().equals(id))
-                .map(node -> "http://" + node.getValue().http() + "/")
+                .map(node -> url(node.getValue()) + "/")
                 .findFirst();
     }
 
@@ -156,7 +161,13 @@ final class DemoCluster implements AutoCloseable {
 
     /** Where the running nodes serve HTTP, in order. */
     synchronized List<String> urls() {
-        return nodes.values().stream().map(node -> "http://" + node.http()).toList();
+        return nodes.values().stream().map(DemoCluster::url).toList();
+    }
+
+    /** A browser can't open a wildcard address, so the URL has loopback in its place. */
+    private static String url(ServerNode node) {
+        HostPort http = node.http();
+        return "http://" + (http.isWildcard() ? new HostPort(HOST, http.port()) : http);
     }
 
     /** Waits until every running node serves. */

@@ -41,6 +41,12 @@ public record HostPort(String host, int port) {
         return !address.isUnresolved() && address.getAddress().isLoopbackAddress();
     }
 
+    /** Whether it stands for all addresses of this machine, as {@code 0.0.0.0} does. */
+    public boolean isWildcard() {
+        InetSocketAddress address = toSocketAddress();
+        return !address.isUnresolved() && address.getAddress().isAnyLocalAddress();
+    }
+
     /** The same host with another port. */
     public HostPort withPort(int newPort) {
         return new HostPort(host, newPort);

@@ -91,10 +91,8 @@ public record NodeConfig(
 
         /** Returns the address under which others reach this node. A wildcard address is replaced by the node's host in the list of peers. */
         HostPort reachable(NodeId id, HostPort listening) {
-            boolean isAny = listening.toSocketAddress().getAddress() != null
-                    && listening.toSocketAddress().getAddress().isAnyLocalAddress();
             HostPort known = peers.getOrDefault(id, bind);
-            return isAny ? new HostPort(known.host(), listening.port()) : listening;
+            return listening.isWildcard() ? new HostPort(known.host(), listening.port()) : listening;
         }
     }
 
