@@ -7,19 +7,22 @@ import io.sinkron.cache.CoherentCache;
 import io.sinkron.lock.DeadlockException;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
+import io.sinkron.lock.Schedule;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueSettings;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
 /**
  * A small shop that works on the demo's nodes after the tour, so that the dashboard has something to show: transfers lock two accounts each, orders go through a
- * queue, prices are cached. It needs a few percent of a core. A node that is killed, cut off or paused stops only the work that was begun there. Thread-safe.
+ * queue, prices are cached, and a scheduled job takes stock. It needs a few percent of a core. A node that is killed, cut off or paused stops only the work that was begun there. Thread-safe.
  */
 final class Shop implements AutoCloseable {
     private static final List<String> ACCOUNTS = List.of("alice", "bob", "carol", "dave", "erin");
@@ -31,8 +34,14 @@ final class Shop implements AutoCloseable {
     private static final String ORDERS = "orders";
     private static final String FAILED_ORDERS = "orders-failed";
 
+    private static final Schedule EVERY_TEN_SECONDS = Schedule.every(Duration.ofSeconds(10));
+
     private final DemoCluster cluster;
     private final List<Thread> threads = new ArrayList<>();
+
+    /** The nodes that have a timer for the job, which ends with its node. Only one thread uses this map. */
+    private final Map<NodeId, Sinkron> scheduled = new HashMap<>();
+
     private volatile boolean isOpen = true;
     private boolean isConfigured;
 
@@ -56,6 +65,7 @@ final class Shop implements AutoCloseable {
         }
         shop.start("customers", CLERKS + PACKERS, shop::order);
         shop.start("prices", CLERKS + PACKERS + 1, Shop::price);
+        shop.start("timers", CLERKS + PACKERS + 2, shop::schedule);
         return shop;
     }
 
@@ -159,6 +169,23 @@ final class Shop implements AutoCloseable {
             prices.get(goods);
         }
         Await.pause(random.nextInt(50, 400));
+    }
+
+    /** Gives each node a timer, and a new one after each restart. */
+    private void schedule(Sinkron node, SplittableRandom random) {
+        NodeId id = node.cluster().self();
+        if (!node.equals(scheduled.get(id))) {
+            node.locks().schedule("stocktaking", EVERY_TEN_SECONDS, (due, lock) -> takeStock(lock));
+            scheduled.put(id, node);
+        }
+        Await.pause(random.nextInt(300, 700));
+    }
+
+    /** Lasts three seconds, so that the dashboard shows which node runs it. */
+    private void takeStock(LockHandle lock) {
+        for (int shelf = 0; shelf < 30 && isOpen && lock.isValid() && !lock.isStopRequested(); shelf++) {
+            Await.pause(100);
+        }
     }
 
     /** Stops all workers. Returns at once. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.examples.testkit.Program;
+import io.sinkron.lock.LockAdministration;
 import io.sinkron.transport.netty.NettyTransport;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +34,22 @@ class DemoTest {
                 client.awaitReady(Duration.ofSeconds(30));
                 client.queue("q", Codec.utf8()).send("hello");
                 assertEquals(1, client.queue("q", Codec.utf8()).stats().ready());
+            }
+        }
+    }
+
+    @Test
+    @SuppressWarnings("try") // The shop works in the background.
+    void theShopRunsAScheduledJob(@TempDir Path directory) throws Exception {
+        try (DemoCluster demo = DemoCluster.start(directory, 0, Optional.empty())) {
+            demo.awaitReady();
+            LockAdministration locks = demo.node(demo.all().get(0)).locks().administration();
+            try (Shop shop = Shop.open(demo)) {
+                long end = System.nanoTime() + Duration.ofSeconds(60).toNanos();
+                while (locks.ticks("stocktaking", "", 1).ticks().isEmpty()) {
+                    assertTrue(System.nanoTime() - end < 0, "the job has not run");
+                    Thread.sleep(100);
+                }
             }
         }
     }
