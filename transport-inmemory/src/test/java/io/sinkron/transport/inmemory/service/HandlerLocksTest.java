@@ -128,6 +128,38 @@ class HandlerLocksTest {
         assertTrue(locks.tryLock("with handle").isPresent());
     }
 
+    @ParameterizedTest
+    @CsvSource({"open, 1", "all, 1", "among many, 1", "closed, 0", "returns, 0", "owner, 0", "holdAtMost, 0"})
+    void aHandlerThatThrowsWithAnOpenHandleIsWarnedOfOnce(String how, int warnings) {
+        LockRequest stock = LockRequest.exclusive("stock");
+        List<LockHandle> handles = new ArrayList<>();
+        exports.subscribe(message -> {
+            if (handles.isEmpty()) {
+                handles.add(
+                        switch (how) {
+                            case "all" -> locks.lockAll(List.of("stock", "prices"), ofSeconds(1));
+                            case "owner" -> locks.lock(stock.owner("order-7"));
+                            case "holdAtMost" -> locks.lock(stock.holdAtMost(ofSeconds(30)));
+                            default -> locks.lock(stock);
+                        });
+                for (int i = 0; how.equals("among many") && i < 20; i++) {
+                    locks.tryLock("other").orElseThrow().close();
+                }
+                if (how.equals("closed")) {
+                    handles.get(0).close();
+                } else if (how.equals("returns")) {
+                    return;
+                }
+            }
+            throw new IOException("the database is away");
+        });
+        handleOne(exports);
+        handleOne(exports);
+        node.pass(1_000);
+        assertEquals(warnings, node.warnings("the queue 'exports' has thrown and still holds the lock 'stock"));
+        assertEquals(!how.equals("closed"), handles.get(0).isValid());
+    }
+
     @Test
     void theNextRunFindsAForgottenLockFree() {
         List<Boolean> locked = new ArrayList<>();
