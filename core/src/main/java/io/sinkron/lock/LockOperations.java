@@ -154,6 +154,8 @@ public interface LockOperations {
      *     due. Then it is skipped, and logged. Ticks that fall due while no process has a timer are skipped too.
      * <li>The timer goes by this machine's wall clock. It skips a tick that is more than five minutes ahead of the
      *     members' clocks, because that tick would stop the job everywhere until its time.
+     * <li>A job is not interrupted when it loses its lock, so its run may then overlap the next one in another process. Check
+     *     {@link LockHandle#isValid} between steps, and guard writes with the {@linkplain LockHandle#fencingToken token}.
      * <li>The tick at the cluster is {@code due.toEpochMilli()}.
      * <li>A run that keeps the lock over two further ticks is the members' finding {@code job-stuck}.
      * <li>Closing the node {@linkplain LockHandle#isStopRequested tells} a running job, and waits for it as
@@ -184,6 +186,12 @@ public interface LockOperations {
      * timer first runs the latest tick that was due, if an earlier tick of the name counts and this one doesn't. If the
      * name has no last tick, a run first records the millisecond before its own, so that it is repeated like any other. A
      * first tick that falls due while no process has a timer is not made up for.
+     *
+     * <p>A job that kills its process would do so again after each restart. So if a run with which a new timer makes up for
+     * a tick dies, the next such run begins 1, 4, 16, and then always 60 minutes after its start. The waiting process has
+     * the finding {@code job-failed} meanwhile. These runs are counted as the last tick of the name {@code NAME#attempts};
+     * deleting that tick ends the pause within a minute. A run that can't be counted, as in a full store, begins without a
+     * pause, and so does the run of a timer that was started before the tick.
      *
      * <p>A job that a close has interrupted is not done, even if it returns. A long job can
      * {@linkplain LockHandle#isStopRequested hand over} before that.

@@ -198,6 +198,33 @@ class JobEndsPromisesTest {
     }
 
     @Test
+    @Tag("slow")
+    void aJobThatKillsEachRestartedProcessBacksOff() {
+        begin(true, nightly, (due, lock) -> three.sleep(shop, HANG));
+        three.host(shop).crash(false);
+        List<Duration> starts = new ArrayList<>();
+        for (int deaths = 0; deaths < 3; deaths++) {
+            int restarted = three.addClient();
+            three.host(restarted).setWallClock(0);
+            locks(restarted).scheduleUntilDone(JOB, nightly, (due, lock) -> {
+                starts.add(three.now());
+                three.sleep(restarted, HANG);
+            });
+            while (starts.size() == deaths) {
+                assertTrue(three.now().toMinutes() < 10, starts::toString);
+                three.pass(ofSeconds(1));
+            }
+            assertEquals(
+                    deaths > 0, !findings(restarted, FindingCode.JOB_FAILED).isEmpty());
+            three.host(restarted).crash(false);
+        }
+        // The members' clocks drift by up to a tenth.
+        SimulatedNodes.assertBetween(ofSeconds(54), ofSeconds(67), starts.get(1).minus(starts.get(0)));
+        SimulatedNodes.assertBetween(
+                ofSeconds(216), ofSeconds(265), starts.get(2).minus(starts.get(1)));
+    }
+
+    @Test
     void onlyTheFirstRunRecordsTheMillisecondBefore() {
         // A name that begins with the job's is the first that a read by prefix finds.
         three.run(0, () -> locks(0).runOnce(JOB + "-old", 7, lock -> {}));
