@@ -20,8 +20,11 @@ public sealed interface CacheEffect {
     /**
      * Performs an operation on main memory. {@link CacheNode#memory} or {@link CacheNode#memoryFailed} takes the
      * result.
+     *
+     * @param mayReadReplica whether this node's replica of main memory may answer, if it has the fence of the
+     *     operation's epoch. That holds for a home's read within a transaction. Peeks and audits need the newest state
      */
-    record Memory(long operation, MemoryOp op) implements CacheEffect {}
+    record Memory(long operation, MemoryOp op, boolean mayReadReplica) implements CacheEffect {}
 
     /** Sends a message to a client, on its connection with this number. */
     record ToClient(long client, LoanMessage.FromMember message) implements CacheEffect {}

@@ -365,6 +365,14 @@ public final class CacheNode {
         context.fullAt = budgetBytes;
     }
 
+    /**
+     * Sets whether main memory is an external store. A read then takes a round trip, so the home starts it together
+     * with the snoop. The protocol is correct with either setting.
+     */
+    public void memoryIsExternal(boolean isExternal) {
+        context.isMemoryExternal = isExternal;
+    }
+
     /** Lets time pass. Harmless at any time; needed at {@link #deadline}. */
     public void tick(long now) {
         begin(now);

@@ -42,6 +42,8 @@ final class Context {
     boolean isServing;
     /** The budget that the replicated state has reached, 0 while there is room: see {@link CacheNode#fullAt}. */
     long fullAt;
+    /** Whether main memory is an external store: see {@link CacheNode#memoryIsExternal}. */
+    boolean isMemoryExternal;
     /** The cluster's feature level, as far as this node has applied the log. */
     int level = FeatureLevel.V1;
     /** The longest value. A command has as much room again for the idempotency keys of a value. */
@@ -166,7 +168,7 @@ final class Context {
         void memory(MemoryOp op, MemoryUse use) {
             long operation = nextOperation++;
             operations.put(operation, use);
-            effects.add(new CacheEffect.Memory(operation, op));
+            effects.add(new CacheEffect.Memory(operation, op, use instanceof MemoryUse.Fetch));
         }
 
         void complete(long call, Answer answer) {

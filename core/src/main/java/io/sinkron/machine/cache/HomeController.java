@@ -53,6 +53,10 @@ import java.util.TreeSet;
  * memory has it, and that write may wait for others ({@link GatheredStores}). A read's transaction grants S to all
  * waiting readers up to the first waiting writer.
  *
+ * <p>An external store is read <i>early</i>, together with the snoop, unless the line has a known owner or is upgraded
+ * in place. Any store of the line that the home acknowledges during the snoop voids that read, and the home reads again
+ * after the snoop (rule R3).
+ *
  * <p>A new view drops every transaction, and the requesters ask again. If main memory refuses an operation because of
  * its epoch, a newer view is active elsewhere, and the transaction ends without a grant. Machine only.
  */
@@ -151,6 +155,8 @@ final class HomeController implements Auditor.Home {
         sendSnoops(current);
         if (asked.isEmpty()) {
             snooped(current);
+        } else if (context.isMemoryExternal && current.expectsMemoryValue()) {
+            read(current);
         }
         arm(line);
     }
@@ -242,6 +248,12 @@ final class HomeController implements Auditor.Home {
         }
         context.outbox.send(use.from(), new WriteBackAck(use.epoch(), use.key(), use.version()));
         Transaction current = transaction(use.key());
+        // After this acknowledgement the writer may answer the snoop without data, and an early read may lack its
+        // value.
+        // planted: home-04, home-05
+        if (current != null && current.phase == Phase.SNOOP) {
+            current.voidEarlyRead();
+        }
         if (current != null && current.storing.remove(use.from(), use.version())) {
             proceed(current);
         }
@@ -270,8 +282,7 @@ final class HomeController implements Auditor.Home {
     /** Continues after all snoops: grants at once if no data is needed, or if a readable copy is at hand. */
     private void snooped(Transaction current) {
         Request request = current.request;
-        boolean isInPlace = request.kind() == Kind.UPGRADE && current.before.isSharer(request.from());
-        if (isInPlace && context.isServing) {
+        if (current.isUpgradeInPlace() && context.isServing) {
             grant(current, Permission.MODIFY_IN_PLACE, Optional.empty());
             return;
         }
@@ -298,8 +309,16 @@ final class HomeController implements Auditor.Home {
 
     private void fetch(Transaction current) {
         current.phase = Phase.FETCH;
-        if (!current.isFetching) {
-            current.isFetching = true;
+        if (current.earlyValue == null) {
+            read(current);
+        } else {
+            grantFetched(current, current.earlyValue);
+        }
+    }
+
+    private void read(Transaction current) {
+        if (current.read == Read.NONE) {
+            current.read = Read.OPEN;
             context.outbox.memory(
                     new MemoryOp.GetFenced(current.key, context.epoch()),
                     new MemoryUse.Fetch(context.epoch(), current.key, current.txn));
@@ -308,34 +327,47 @@ final class HomeController implements Auditor.Home {
 
     /** Takes main memory's value for a transaction, or its refusal. */
     void fetched(MemoryUse.Fetch use, MemoryAnswer answer) {
-        Transaction current = fetching(use);
+        Transaction current = awaiting(use);
         if (current == null) {
             return;
         }
+        boolean isVoid = current.read == Read.VOID;
+        current.read = Read.NONE;
         if (!(answer instanceof MemoryAnswer.Fetched fetched)) {
             refused(use.key());
-        } else if (current.request.isWrite()) {
-            grant(current, Permission.MODIFY, Optional.of(fetched.value()));
+        } else if (current.phase == Phase.SNOOP) {
+            current.earlyValue = isVoid ? null : fetched.value();
+        } else if (isVoid) {
+            read(current);
         } else {
-            grantRead(current, fetched.value());
+            grantFetched(current, fetched.value());
         }
     }
 
-    /** Notes that main memory couldn't be reached; the line's timer repeats the read. */
+    /** Notes that main memory couldn't be reached; the end of the snoop or the line's timer repeats the read. */
     void fetchFailed(MemoryUse.Fetch use) {
-        fetching(use);
+        Transaction current = awaiting(use);
+        if (current != null) {
+            current.read = Read.NONE;
+        }
     }
 
-    private Transaction fetching(MemoryUse.Fetch use) {
+    /** Returns the transaction that this read belongs to; null if it is over, or was granted without the read. */
+    private Transaction awaiting(MemoryUse.Fetch use) {
         Transaction current = transaction(use.key());
-        if (use.epoch() != context.epoch()
-                || current == null
-                || current.txn != use.txn()
-                || current.phase != Phase.FETCH) {
-            return null;
+        boolean isAwaited = use.epoch() == context.epoch()
+                && current != null
+                && current.txn == use.txn()
+                && current.phase != Phase.GRANT;
+        return isAwaited ? current : null;
+    }
+
+    private void grantFetched(Transaction current, MemoryValue value) {
+        if (current.request.isWrite()) {
+            grant(current, Permission.MODIFY, Optional.of(value));
+        } else {
+            grantRead(current, value);
         }
-        current.isFetching = false;
-        return current;
     }
 
     /** Grants a write. */
@@ -495,6 +527,16 @@ final class HomeController implements Auditor.Home {
         GRANT
     }
 
+    /** The state of a transaction's read of main memory. */
+    enum Read {
+        /** No read is under way. */
+        NONE,
+        /** The answer is outstanding. */
+        OPEN,
+        /** The answer is outstanding, and will be dropped because the line was stored meanwhile. */
+        VOID
+    }
+
     /** The purpose of a request. */
     enum Kind {
         /** To read it. */
@@ -543,8 +585,10 @@ final class HomeController implements Auditor.Home {
         MemoryValue offered;
         /** Whether a backup of that value exists, so that it may be read before main memory has it. */
         boolean isOfferBackedUp;
-        /** Whether main memory is being read. */
-        boolean isFetching;
+
+        Read read = Read.NONE;
+        /** Main memory's value, if it arrived during the snoop and the line wasn't stored since; otherwise null. */
+        MemoryValue earlyValue;
         /** The grants that aren't acknowledged yet, by node. */
         final Map<NodeId, Grant> grants = new LinkedHashMap<>();
         /** The possible holders of the line when all grants are accepted. */
@@ -556,6 +600,24 @@ final class HomeController implements Auditor.Home {
             this.request = request;
             this.before = before;
             this.pending = pending;
+        }
+
+        /** Whether the requester wants to write a copy that it is known to have. */
+        boolean isUpgradeInPlace() {
+            return request.kind() == Kind.UPGRADE && before.isSharer(request.from());
+        }
+
+        /** Whether the grant will probably need the value that main memory has before the snoop. */
+        boolean expectsMemoryValue() {
+            return !(before instanceof Holders.Owner) && !isUpgradeInPlace();
+        }
+
+        /** Drops the result of an early read, whether it has arrived or not. */
+        void voidEarlyRead() {
+            earlyValue = null;
+            if (read == Read.OPEN) {
+                read = Read.VOID;
+            }
         }
 
         /** Whether all snooped nodes have answered, and main memory has their dirty data or needn't have it yet. */

@@ -117,6 +117,7 @@ final class CacheAdapter implements Service {
 
     private void placeChanged(ReplicatedState state) {
         cache.applied(state.level(), state.stampMillis());
+        cache.memoryIsExternal(stores.isExternal(PLACE));
         batches.isRefusing(false);
         if (!stores.isMoving(PLACE)) {
             heldBack.forEach(batches::add);
@@ -198,7 +199,9 @@ final class CacheAdapter implements Service {
         } else if (effect instanceof CacheEffect.ToClient send) {
             outputs.add(new NodeEffect.Tell(send.client(), send.message()));
         } else if (effect instanceof CacheEffect.Memory operation) {
-            gather(operation);
+            // planted: home-03
+            readReplica(operation)
+                    .ifPresentOrElse(read -> cache.memory(operation.operation(), read, now), () -> gather(operation));
         } else if (effect instanceof CacheEffect.SettledAt settled) {
             trimmer.settled(settled.member(), settled.answer());
         } else if (effect instanceof CacheEffect.Installed view) {
@@ -208,6 +211,23 @@ final class CacheAdapter implements Service {
         } else {
             outputs.perform(effect);
         }
+    }
+
+    /**
+     * Answers a home's read from this node's replica, without asking the leader (rules R1, R2). The replica may lag,
+     * but it has every write that matters once its fence has reached the read's epoch. Writes of earlier views precede
+     * the fence in the log. Writes of this view go through the home, which acknowledges them after it has applied them.
+     *
+     * <p>{@code MemoryTable.read} checks the fence. Checking the view would not be enough: while a snapshot is being
+     * restored, the view is active and the table is empty. A move raises the fence before it copies the values.
+     */
+    private Optional<MemoryAnswer> readReplica(CacheEffect.Memory operation) {
+        // planted: home-02, home-07
+        if (!operation.mayReadReplica() || stores.isExternal(PLACE) || stores.isMoving(PLACE)) {
+            return Optional.empty();
+        }
+        // planted: home-01, home-06
+        return stores.state().memory().read(List.of(operation.op())).map(answers -> answers.get(0));
     }
 
     /**

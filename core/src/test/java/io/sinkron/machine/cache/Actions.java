@@ -322,11 +322,27 @@ final class Actions {
             show(turn, () -> world.id(node) + "'s clock passes the time to live");
         }
         reader(node, facts);
+        replica(node);
         boolean isMember = world.isMember(state[World.VIEW], node) && state[World.ACTIVATED] == 1;
         if ((state[World.EXPIRED] >> node & 1) != 0 && isMember) {
             Turn turn = world.turn(state).apply(node, new Replica.Lease(true));
             turn.fixed[World.EXPIRED] &= ~(1 << node);
             show(turn, () -> world.id(node) + " has its lease again");
+        }
+    }
+
+    /** A home's replica of main memory catches up at any time, or is dropped for a snapshot. */
+    private void replica(int node) {
+        if (!world.hasReplica(state, node)) {
+            return;
+        }
+        if (state[World.REPLICAS + node] != state[World.MEMORY]) {
+            show(world.turn(state).catchUp(node), () -> world.id(node) + "'s replica catches up");
+        }
+        if (has(World.RESTORES)) {
+            Turn turn = spending(World.RESTORES);
+            turn.fixed[World.REPLICAS + node] = World.EMPTY;
+            show(turn, () -> world.id(node) + " begins to restore a snapshot");
         }
     }
 
@@ -449,6 +465,7 @@ final class Actions {
         if (state[World.ACTIVATED] == 1 && (state[World.ACTIVE] >> node & 1) == 0) {
             Turn turn = world.turn(state);
             turn.fixed[World.ACTIVE] |= 1 << node;
+            turn.catchUpToActivation(node, view);
             turn.apply(node, world.active(view));
             show(turn, () -> world.id(node) + " activates view " + (view + 1));
             return true;

@@ -65,6 +65,7 @@ final class ClusterWalk {
     boolean isQuiet;
 
     private final int level;
+    private final boolean isMemoryExternal;
 
     private record Call(Box box, CacheRequest request, long began, long seenBefore, long deadline) {
         Bytes key() {
@@ -93,6 +94,7 @@ final class ClusterWalk {
             lines = new LineTable(options);
             node = new CacheNode(options, id, incarnation, lines, random);
             node.applied(level, 0);
+            node.memoryIsExternal(isMemoryExternal);
             told = history.size();
             tickAt = Long.MAX_VALUE;
         }
@@ -113,6 +115,7 @@ final class ClusterWalk {
     ClusterWalk(long seed, int nodes, int keyCount, CacheOptions options) {
         this.options = options;
         level = seed % 4 == 3 ? FeatureLevel.V1 : FeatureLevel.V2;
+        isMemoryExternal = seed % 3 == 0;
         random = new Random(seed);
         for (int i = 1; i <= nodes; i++) {
             boxes.add(new Box(NodeId.of("n" + i)));

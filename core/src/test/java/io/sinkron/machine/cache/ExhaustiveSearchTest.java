@@ -492,7 +492,7 @@ class ExhaustiveSearchTest {
         assertTrue(result.isExhausted(), result::toString);
     }
 
-    private static Search.Result search(String name, Setup setup, int limit) {
+    static Search.Result search(String name, Setup setup, int limit) {
         long start = System.nanoTime();
         Search.Result result = Search.run(setup, limit);
         System.out.printf("%s: %s, %.1f s%n", name, result, (System.nanoTime() - start) / 1e9);

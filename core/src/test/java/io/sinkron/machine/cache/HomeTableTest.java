@@ -77,11 +77,11 @@ class HomeTableTest {
     }
 
     private static CacheEffect fetch(long operation) {
-        return new CacheEffect.Memory(operation, new MemoryOp.GetFenced(Replica.KEY, 1));
+        return new CacheEffect.Memory(operation, new MemoryOp.GetFenced(Replica.KEY, 1), true);
     }
 
     private static CacheEffect store(long operation) {
-        return new CacheEffect.Memory(operation, new MemoryOp.PutIfNewer(Replica.KEY, 1, DIRTY));
+        return new CacheEffect.Memory(operation, new MemoryOp.PutIfNewer(Replica.KEY, 1, DIRTY), false);
     }
 
     @Test

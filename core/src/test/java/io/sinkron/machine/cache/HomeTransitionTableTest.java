@@ -132,7 +132,7 @@ class HomeTransitionTableTest {
         };
     }
 
-    private static String text(List<CacheEffect> effects) {
+    static String text(List<CacheEffect> effects) {
         return effects.stream()
                 .map(effect -> effect instanceof CacheEffect.Send send
                         ? send.message().getClass().getSimpleName()

@@ -90,6 +90,9 @@ final class LocalStates {
         if (!isAtLevelOne) {
             replica.raiseLevel();
         }
+        if (setup.budgets().containsKey(World.EARLY_READS)) {
+            replica.useExternalMemory();
+        }
         replica.take(first);
         for (Event event : path) {
             replica.take(event);

@@ -2,6 +2,7 @@ package io.sinkron.machine.cache;
 
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -33,6 +34,16 @@ interface PlantedBug {
     /** The behaviour of main memory. */
     default MemoryAnswer execute(MemoryCell memory, MemoryOp op) {
         return memory.apply(op);
+    }
+
+    /** How a home reads its own replica of main memory; empty if it must ask the leader. */
+    default Optional<MemoryAnswer> readReplica(MemoryTable replica, MemoryOp op) {
+        return replica.read(List.of(op)).map(answers -> answers.get(0));
+    }
+
+    /** Whether a node gets main memory's answer before its own replica has the operation. */
+    default boolean answersBeforeApplying() {
+        return false;
     }
 
     /** How main memory forgets what is dead. */

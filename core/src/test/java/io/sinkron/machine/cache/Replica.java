@@ -52,6 +52,7 @@ final class Replica {
     private int level = FeatureLevel.V1;
     private boolean isClockHeld;
     private boolean isElapsed;
+    private boolean isMemoryExternal;
     long now;
 
     Replica(NodeId id) {
@@ -73,6 +74,7 @@ final class Replica {
         bug.filter(options.maxFilterEntries()).ifPresent(other -> StateEncoder.poke(home(), "filter", other));
         lines.leaseUntil(FAR);
         node.applied(level, 0);
+        node.memoryIsExternal(isMemoryExternal);
         node.lease(true, now);
         if (isElapsed) {
             node.clusterTime(2 * Setup.TTL_MILLIS, now);
@@ -266,6 +268,18 @@ final class Replica {
     void raiseLevel() {
         level = FeatureLevel.V2;
         node.applied(level, 0);
+    }
+
+    /** Makes main memory an external store, also for later starts. */
+    void useExternalMemory() {
+        isMemoryExternal = true;
+        node.memoryIsExternal(true);
+    }
+
+    /** Returns this home's transaction for the line; null if there is none. */
+    HomeController.Transaction transaction() {
+        Object line = ((Map<?, ?>) StateEncoder.peek(home(), "lines")).get(KEY);
+        return line == null ? null : (HomeController.Transaction) StateEncoder.peek(line, "current");
     }
 
     /** Cluster time stands still here, but for {@link Elapsed}: so times to live end when the search says so. */

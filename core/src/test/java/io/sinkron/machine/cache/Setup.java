@@ -149,6 +149,16 @@ record Setup(
         return copy(clients, budgets, lines, filter, kind, isExpiring, false, bug);
     }
 
+    /** Main memory is an external store: homes read it while they snoop, and its answers may be late. */
+    Setup withEarlyReads() {
+        return withLateMemory().with(World.EARLY_READS, 1);
+    }
+
+    /** Main memory is replicated, and homes read their own replicas, which lag. */
+    Setup withLocalReads() {
+        return with(World.LOCAL_READS, 1);
+    }
+
     /** With a bug in it. */
     Setup withBug(PlantedBug planted) {
         return copy(clients, budgets, lines, filter, kind, isExpiring, isMemoryAtomic, planted);

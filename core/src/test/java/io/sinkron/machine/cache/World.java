@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -76,7 +77,21 @@ final class World {
 
     static final int SETTLED = 37;
 
-    static final int NODES = 38;
+    /** 1 if main memory is an external store, which homes read while they snoop. */
+    static final int EARLY_READS = 38;
+    /** 1 if each home has a replica of main memory that lags, and reads it if it has the fence. */
+    static final int LOCAL_READS = 39;
+    /** How often a home may begin to restore a snapshot, which empties its replica until it catches up. */
+    static final int RESTORES = 40;
+    /** Main memory when the last view was activated. A node that hears of the activation has at least this state. */
+    static final int AT_ACTIVATION = 41;
+    /** The replicas of up to four nodes. Only those of homes change, so {@link Symmetry} needn't rename them. */
+    static final int REPLICAS = 42;
+
+    static final int NODES = 46;
+
+    /** The number of the empty main memory. */
+    static final int EMPTY = 0;
 
     final Setup setup;
     final int size;
@@ -166,7 +181,19 @@ final class World {
         state[WRITES] = setup.writes();
         setup.budgets().forEach((budget, amount) -> state[budget] = amount);
         state[MEMORY] = number(new MemoryTable().snapshot());
+        if (state[LOCAL_READS] != 0) {
+            MemoryCell memory = memory(state);
+            memory.viewActive(1);
+            state[MEMORY] = number(memory.snapshot());
+            state[VIEW_FENCES] = 1;
+            state[REPLICAS + setup.stages().get(0).home()] = state[MEMORY];
+        }
         return state;
+    }
+
+    /** Whether the search follows this node's replica of main memory. */
+    boolean hasReplica(int[] state, int node) {
+        return state[LOCAL_READS] != 0 && setup.stages().stream().anyMatch(stage -> stage.home() == node);
     }
 
     int localStates() {
@@ -327,6 +354,7 @@ final class World {
         Turn apply(int node, Event event) {
             LocalStates.Step step = locals[node].step(fixed[NODES + node], event);
             fixed[NODES + node] = step.next();
+            List<Replica.Answered> localReads = new ArrayList<>();
             for (CacheEffect effect : step.effects()) {
                 if (effect instanceof CacheEffect.Send send) {
                     int to = index(send.to());
@@ -334,7 +362,10 @@ final class World {
                         put(new Letter(node, to, send.message()));
                     }
                 } else if (effect instanceof CacheEffect.Memory memory) {
-                    put(new Question(node, false, memory.operation(), memory.op()));
+                    readReplica(node, memory)
+                            .ifPresentOrElse(
+                                    answer -> localReads.add(new Replica.Answered(memory.operation(), answer)),
+                                    () -> put(new Question(node, false, memory.operation(), memory.op())));
                 } else if (effect instanceof CacheEffect.Compute compute) {
                     compute.function()
                             .start(
@@ -353,7 +384,29 @@ final class World {
                     throw new Violation("audit: " + finding);
                 }
             }
+            localReads.forEach(read -> apply(node, read));
             return this;
+        }
+
+        private Optional<MemoryAnswer> readReplica(int node, CacheEffect.Memory read) {
+            return read.mayReadReplica() && hasReplica(fixed, node)
+                    ? setup.bug().readReplica(MemoryTable.restore(memories.get(fixed[REPLICAS + node])), read.op())
+                    : Optional.empty();
+        }
+
+        /** A node applies the log up to its end. */
+        Turn catchUp(int node) {
+            if (hasReplica(fixed, node)) {
+                fixed[REPLICAS + node] = fixed[MEMORY];
+            }
+            return this;
+        }
+
+        /** A node applies the log up to the activation of a view, unless it is further already. */
+        void catchUpToActivation(int node, int view) {
+            if (hasReplica(fixed, node) && memories.get(fixed[REPLICAS + node]).fence() <= view) {
+                fixed[REPLICAS + node] = fixed[AT_ACTIVATION];
+            }
         }
 
         /** A node's thread takes this version of the first line. */
@@ -400,6 +453,9 @@ final class World {
             MemoryAnswer answer = setup.bug().execute(memory, question.op());
             fixed[MEMORY] = number(memory.snapshot());
             if (!isCrashed(fixed, question.from()) && !question.isOfCrashed()) {
+                if (!setup.bug().answersBeforeApplying()) {
+                    catchUp(question.from());
+                }
                 if (setup.isMemoryAtomic()) {
                     apply(question.from(), new Replica.Answered(question.operation(), answer));
                 } else {
@@ -430,6 +486,7 @@ final class World {
                 MemoryCell memory = memory(fixed);
                 memory.viewActive(view + 1);
                 fixed[MEMORY] = number(memory.snapshot());
+                fixed[AT_ACTIVATION] = fixed[LOCAL_READS] != 0 ? fixed[MEMORY] : EMPTY;
             }
         }
 

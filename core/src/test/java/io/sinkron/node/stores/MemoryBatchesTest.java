@@ -27,7 +27,7 @@ class MemoryBatchesTest {
 
     private List<List<MemoryOp>> batchesOf(MemoryOp... operations) {
         for (int i = 0; i < operations.length; i++) {
-            batches.add(new CacheEffect.Memory(i, operations[i]));
+            batches.add(new CacheEffect.Memory(i, operations[i], false));
         }
         return batches.take().stream().map(MemoryBatches.Batch::operations).toList();
     }

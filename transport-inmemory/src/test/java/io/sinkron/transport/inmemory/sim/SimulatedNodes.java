@@ -43,6 +43,9 @@ import java.util.stream.IntStream;
 public final class SimulatedNodes implements AutoCloseable {
     public static final long BUDGET_BYTES = 1 << 20;
 
+    /** The seed of tests that name none. A test must pass with any seed: try {@code -Dsinkron.story.seed=2}. */
+    public static final long SEED = Long.getLong("sinkron.story.seed", 1);
+
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final long STEP_NANOS = 1_000_000;
 
@@ -64,7 +67,7 @@ public final class SimulatedNodes implements AutoCloseable {
     }
 
     public SimulatedNodes(Memory memory, UnaryOperator<NodeOptions> change) {
-        this(memory, change, 1);
+        this(memory, change, SEED);
     }
 
     /** Starts three nodes in the world of another seed. */
@@ -86,13 +89,18 @@ public final class SimulatedNodes implements AutoCloseable {
 
     /** Starts three nodes under an observer's eyes. */
     SimulatedNodes(WorldObserver observer) {
-        this(options -> options, Memory.REPLICATED, 3, 1, observer);
+        this(Memory.REPLICATED, options -> options, observer);
+    }
+
+    /** Starts three nodes with changed options under an observer's eyes. */
+    SimulatedNodes(Memory memory, UnaryOperator<NodeOptions> change, WorldObserver observer) {
+        this(change, memory, 3, SEED, observer);
         awaitReady();
     }
 
     /** Starts three nodes without waiting for them, as they may never be ready. */
     public static SimulatedNodes starting(UnaryOperator<NodeOptions> change) {
-        return new SimulatedNodes(change, Memory.REPLICATED, 3, 1);
+        return new SimulatedNodes(change, Memory.REPLICATED, 3, SEED);
     }
 
     private SimulatedNodes(
@@ -141,12 +149,17 @@ public final class SimulatedNodes implements AutoCloseable {
 
     /** Returns options with the queues in the external store. */
     public static NodeOptions withExternalQueues(NodeOptions options) {
-        return copy(options, true, options.lease(), options.cache());
+        return copy(options, true, options.raft(), options.lease(), options.cache());
     }
 
     /** Returns options with another duration of leases. */
     public static NodeOptions withLease(NodeOptions options, Duration lease) {
-        return copy(options, options.externalQueues(), options.lease().withDuration(lease.toNanos()), options.cache());
+        return copy(
+                options,
+                options.externalQueues(),
+                options.raft(),
+                options.lease().withDuration(lease.toNanos()),
+                options.cache());
     }
 
     /** Returns options with room for so many cache lines. */
@@ -157,10 +170,18 @@ public final class SimulatedNodes implements AutoCloseable {
 
     /** Returns options with other options of the cache. */
     public static NodeOptions withCache(NodeOptions options, CacheOptions cache) {
-        return copy(options, options.externalQueues(), options.lease(), cache);
+        return copy(options, options.externalQueues(), options.raft(), options.lease(), cache);
     }
 
-    private static NodeOptions copy(NodeOptions from, boolean externalQueues, LeaseOptions lease, CacheOptions cache) {
+    /** Returns options under which a follower that misses a few entries needs a snapshot. */
+    static NodeOptions withShortLog(NodeOptions options) {
+        RaftOptions raft = options.raft().withSnapshots(1 << 16, 4, 0, 0).withHeldLog(0);
+        return copy(options, options.externalQueues(), raft, options.lease(), options.cache())
+                .withLimits(options.limits().withSnapshotAfterBytes(2_000));
+    }
+
+    private static NodeOptions copy(
+            NodeOptions from, boolean externalQueues, RaftOptions raft, LeaseOptions lease, CacheOptions cache) {
         return new NodeOptions(
                 from.self(),
                 from.founders(),
@@ -171,7 +192,7 @@ public final class SimulatedNodes implements AutoCloseable {
                 from.externalMemory(),
                 from.ringSeed(),
                 from.limits(),
-                from.raft(),
+                raft,
                 lease,
                 from.locks(),
                 from.queues(),
