@@ -11,6 +11,7 @@ import io.sinkron.StateFullException;
 import io.sinkron.UnavailableException;
 import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.Durability;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.spring.cache.EvictionLog.OwnClear;
 import io.sinkron.spring.cache.EvictionLog.Since;
@@ -48,6 +49,12 @@ final class CacheStore {
 
     /** Ten minutes are the longest load that is stored, and the life of a mark whose load has failed. */
     private static final PutOptions AS_MARK = AS_VALUE.timeToLive(Duration.ofMinutes(10));
+
+    /**
+     * The mark of a load needs no backup. If it is lost with its member, no later write gets its version, so the loaded
+     * value is not stored.
+     */
+    private static final PutOptions AS_MARK_OF_LOAD = AS_MARK.durable(Durability.WRITE_BACK);
 
     private static final Optional<CacheEntry<Bytes>> ABSENT = Optional.empty();
 
@@ -184,8 +191,12 @@ final class CacheStore {
         if (found.isPresent()) {
             return completedFuture(found.filter(entry -> !entry.isStale()).map(entry -> new Miss(key, entry)));
         }
+        return writeMark(key, AS_MARK_OF_LOAD);
+    }
+
+    private CompletableFuture<Optional<Miss>> writeMark(CacheKey key, PutOptions how) {
         return ifServed(
-                () -> entries.putAsync(key.text(), MARK, AS_MARK, options)
+                () -> entries.putAsync(key.text(), MARK, how, options)
                         .thenApply(version -> Optional.of(new Miss(key, new CacheEntry<>(MARK, version, 0, false)))),
                 Optional.empty());
     }
@@ -347,7 +358,8 @@ final class CacheStore {
 
     /** Takes the first steps of a put that a transaction has committed. */
     CompletableFuture<Prepared> prepare(CacheKey key, long beganNanos, OwnClear own) {
-        return mark(key, ABSENT)
+        // This mark keeps its backup: it replaces an outdated value, which would return if the mark were lost.
+        return writeMark(key, AS_MARK)
                 .thenCompose(miss -> since(key, beganNanos, own).thenApply(since -> new Prepared(miss, since)));
     }
 
