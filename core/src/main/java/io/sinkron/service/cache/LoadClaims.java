@@ -59,6 +59,7 @@ final class LoadClaims {
                     return work.apply(answer);
                 })
                 .whenComplete((result, error) -> {
+                    // planted: load-01
                     remove(answered);
                     if (error != null) {
                         answered.completeExceptionally(error);
