@@ -161,7 +161,7 @@ class LeavePromisesTest {
 
     @Test
     void aNodeStaysIfTheOthersWouldHaveNoMajority() {
-        try (SimulatedNodes three = new SimulatedNodes(3, 1)) {
+        try (SimulatedNodes three = new SimulatedNodes(3, SimulatedNodes.SEED)) {
             Sinkron node = three.node(0);
             three.machine(2).crash(true);
             three.pass(Duration.ofSeconds(5));
@@ -173,7 +173,7 @@ class LeavePromisesTest {
 
     @Test
     void aLearnerLeavesAndARemovedNodeOnlyStops() {
-        try (SimulatedNodes five = new SimulatedNodes(5, 1)) {
+        try (SimulatedNodes five = new SimulatedNodes(5, SimulatedNodes.SEED)) {
             ClusterService cluster = five.node(0).cluster();
             five.run(0, () -> cluster.addLearner("n4", ""));
             five.run(0, () -> cluster.remove("n5"));
@@ -187,7 +187,7 @@ class LeavePromisesTest {
 
     @Test
     void aClientKnowsEachMembersClientsAndPromisesNothingWithoutAMember() {
-        try (SimulatedNodes three = new SimulatedNodes(3, 1)) {
+        try (SimulatedNodes three = new SimulatedNodes(3, SimulatedNodes.SEED)) {
             int staying = three.addClient();
             int dying = three.addClient();
             ClusterService cluster = three.node(staying).cluster();
@@ -214,7 +214,7 @@ class LeavePromisesTest {
 
     @Test
     void tolerableFailuresCountsLiveVotersOnly() {
-        try (SimulatedNodes six = new SimulatedNodes(6, 1)) {
+        try (SimulatedNodes six = new SimulatedNodes(6, SimulatedNodes.SEED)) {
             ClusterService cluster = six.node(0).cluster();
             six.run(0, () -> cluster.addLearner("n6", ""));
             assertEquals(2, cluster.tolerableFailures());

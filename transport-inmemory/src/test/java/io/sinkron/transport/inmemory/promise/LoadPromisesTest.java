@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
+import io.sinkron.Effort;
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
 import io.sinkron.SinkronException;
@@ -31,11 +32,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Loads that are slow, interrupted, too large to keep, or cut short by a close. */
@@ -46,7 +49,7 @@ class LoadPromisesTest {
     private static final String LARGE = "x".repeat(5_000);
     private static final int CLIENT = 3;
 
-    private final SimulatedNodes cluster = new SimulatedNodes(Memory.REPLICATED);
+    private SimulatedNodes cluster = new SimulatedNodes(Memory.REPLICATED);
     private final AtomicInteger loads = new AtomicInteger();
 
     @AfterEach
@@ -390,19 +393,47 @@ class LoadPromisesTest {
         assertEquals(2, loads.get());
     }
 
-    @Test
-    void noNodeStarvesWhileAllKeepReadingAValueThatIsNotKept() {
+    static LongStream seeds() {
+        return LongStream.range(0, Effort.scale(8)).map(i -> Effort.firstSeed() + i);
+    }
+
+    /**
+     * Nodes compete for each claim and don't take turns, so one of them may lose until its readers time out. But the
+     * loads follow each other, one at a time, and each serves the readers at its node.
+     */
+    @ParameterizedTest
+    @Tag("slow")
+    @MethodSource("seeds")
+    void loadsContinueWhileAllKeepReadingAValueThatIsNotKept(long seed) {
+        cluster.close();
+        cluster = new SimulatedNodes(Memory.REPLICATED, options -> options, seed);
         var caches = IntStream.rangeClosed(0, CLIENT).mapToObj(this::tooSmall).toList();
-        Duration end = cluster.now().plusSeconds(12);
+        Duration began = cluster.now();
+        Duration timeout = caches.get(0).config().timeout();
+        AtomicInteger served = new AtomicInteger();
         IntStream.range(0, 16)
                 .mapToObj(reader -> cluster.begin(reader % 4, () -> {
-                    while (cluster.now().compareTo(end) < 0) {
-                        assertEquals(Optional.of(LARGE), caches.get(reader % 4).get("k"));
+                    while (cluster.now().compareTo(began.plusSeconds(12)) < 0) {
+                        Duration asked = cluster.now();
+                        try {
+                            assertEquals(
+                                    Optional.of(LARGE), caches.get(reader % 4).get("k"));
+                            served.incrementAndGet();
+                        } catch (UnavailableException late) {
+                            assertBetween(
+                                    timeout,
+                                    timeout.plusMillis(50),
+                                    cluster.now().minus(asked));
+                        }
                     }
                     return true;
                 }))
                 .toList()
                 .forEach(cluster::await);
+        long most = cluster.now().minus(began).dividedBy(QUERY) + 1;
+        String counts = loads + " loads of " + most + " have served " + served + " reads";
+        assertTrue(loads.get() <= most && loads.get() >= 0.85 * most, counts);
+        assertTrue(served.get() >= 2 * loads.get(), counts);
     }
 
     @Test

@@ -67,7 +67,7 @@ final class InterceptedNode implements InvocationInterceptor {
 
     final Sinkron sinkron;
 
-    private final SimulatedNodes cluster = new SimulatedNodes(1, 1);
+    private final SimulatedNodes cluster = new SimulatedNodes(1, SimulatedNodes.SEED);
     private final SimulatedProcess process = cluster.machine(0).process().orElseThrow();
     final Platform platform = new Suspendable();
     private final long startNanos = platform.nanos();
