@@ -5,6 +5,7 @@ import static io.sinkron.spring.TwoInstances.transaction;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
@@ -12,7 +13,11 @@ import io.sinkron.Sinkron;
 import io.sinkron.cache.LoadFailedException;
 import io.sinkron.runtime.LoneTransport;
 import io.sinkron.spi.ForwardingTransport;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -87,8 +92,16 @@ class SyncLoadsTest {
         apps.close();
     }
 
+    /** Instances of different releases must agree on this name. */
     private static String lock(String cache, String key) {
-        return "spring-cache/" + cache + "/\"" + key + "\"";
+        try {
+            byte[] text = ("\"" + key + "\"").getBytes(StandardCharsets.UTF_16BE);
+            return "spring-cache/" + cache + "/"
+                    + HexFormat.of()
+                            .formatHex(MessageDigest.getInstance("SHA-256").digest(text), 0, 16);
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new AssertionError(impossible);
+        }
     }
 
     private void awaitWaiters(int count) {
@@ -134,6 +147,22 @@ class SyncLoadsTest {
             found.set(List.of(FindingCode.DISK_HANGS.finding("n1", "the disk of member n1 hangs")));
             assertEquals("false", reports.report("b", () -> "" + Apps.isHeld(node, lock("reports", "b"))));
         }
+    }
+
+    /** The role monitor may read the names of locks, and must not learn the keys of caches. */
+    @Test
+    void theNameOfALoadsLockDoesNotShowItsKey() {
+        String names = first.report(
+                id,
+                () -> apps.cluster()
+                        .node("n1")
+                        .locks()
+                        .administration()
+                        .locks("spring-cache/", "", 100)
+                        .locks()
+                        .toString());
+        assertTrue(names.contains("spring-cache/reports/"), names);
+        assertFalse(names.contains(id), names);
     }
 
     @Test

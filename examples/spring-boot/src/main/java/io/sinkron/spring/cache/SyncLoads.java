@@ -7,6 +7,7 @@ import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -153,8 +154,10 @@ final class SyncLoads {
                         .noneMatch(found -> found.stops(ServiceKind.LOCKS) || FindingCode.DISK_HANGS.matches(found));
     }
 
+    /** Uses a digest of the key, because the role {@code monitor} may read the names of locks but no keys of caches. */
     private String lockName(CacheKey key) {
-        return "spring-cache/" + store.entries().name() + "/" + key.text();
+        return "spring-cache/" + store.entries().name() + "/"
+                + HexFormat.of().formatHex(KeyText.digest(key.text()), 0, 16);
     }
 
     /** Calls the application's loader, and notes meanwhile that this thread is within that load. */
