@@ -1,0 +1,83 @@
+package io.sinkron.examples.api;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.sinkron.Bytes;
+import io.sinkron.NodeId;
+import io.sinkron.Sinkron;
+import io.sinkron.cluster.ClusterMember;
+import io.sinkron.cluster.ClusterService;
+import io.sinkron.cluster.NodeEvent;
+import io.sinkron.examples.http.HttpLimits;
+import io.sinkron.examples.http.HttpServer;
+import io.sinkron.examples.http.Role;
+import io.sinkron.examples.http.Router;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The events that one server passes on from another. */
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class EventRoutesTest {
+    private static final String KEY = "card-4111";
+
+    @ParameterizedTest
+    @EnumSource(names = {"MONITOR", "READ"})
+    void theCacheKeysOfAnotherServerReachAReaderAndNoMonitor(Role role) throws Exception {
+        List<ClusterService.PastEvent> atOther = List.of(
+                new ClusterService.PastEvent(1, new NodeEvent.LineInvalidated(Bytes.utf8(KEY))),
+                new ClusterService.PastEvent(2, new NodeEvent.LockForced("the-end", List.of())));
+        try (Sinkron node = Sinkron.inMemory();
+                HttpServer other = serve(with(node.cluster(), "recentEvents", atOther), Role.READ);
+                HttpServer own = serve(with(node.cluster(), "members", List.of(memberAt(other))), role);
+                Stream<String> lines = eventsOfCluster(own)) {
+            assertEquals(
+                    role == Role.READ,
+                    lines.takeWhile(line -> !line.contains("the-end")).anyMatch(line -> line.contains(KEY)));
+        }
+    }
+
+    /** Returns a cluster that gives another result for one method. */
+    private static ClusterService with(ClusterService real, String name, Object result) {
+        return (ClusterService) Proxy.newProxyInstance(
+                ClusterService.class.getClassLoader(),
+                new Class<?>[] {ClusterService.class},
+                (proxy, method, arguments) -> method.getName().equals(name) ? result : method.invoke(real, arguments));
+    }
+
+    private static ClusterMember memberAt(HttpServer server) {
+        Map<String, String> metadata = Map.of(Api.HTTP_ADDRESS, "127.0.0.1:" + server.port());
+        return new ClusterMember(NodeId.of("n2"), "127.0.0.1:1", metadata, ClusterMember.Part.VOTER, true, false, "");
+    }
+
+    /** Serves the events to callers that all have one role. */
+    private static HttpServer serve(ClusterService cluster, Role role) throws IOException {
+        Router.Builder routes = Router.builder().guard((request, route) -> request.withRole(role));
+        new EventRoutes(cluster, PeerAccess.PLAIN).addTo(routes);
+        return HttpServer.start(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                HttpLimits.DEFAULT,
+                routes.build(),
+                Map::of);
+    }
+
+    private static Stream<String> eventsOfCluster(HttpServer server) throws Exception {
+        URI events = URI.create("http://127.0.0.1:" + server.port() + "/events?scope=cluster");
+        return HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .build()
+                .send(HttpRequest.newBuilder(events).build(), HttpResponse.BodyHandlers.ofLines())
+                .body();
+    }
+}
