@@ -38,7 +38,8 @@ module io.sinkron.core {
             io.sinkron.redis,
             io.sinkron.transport.inmemory;
     exports io.sinkron.machine.client to
-            io.sinkron.transport.inmemory;
+            io.sinkron.transport.inmemory,
+            io.sinkron.transport.netty;
     exports io.sinkron.machine.cluster to
             io.sinkron.transport.inmemory;
     exports io.sinkron.machine.lock to

@@ -2,13 +2,18 @@ package io.sinkron.machine.client;
 
 import io.sinkron.NodeId;
 import io.sinkron.common.Command.CommandId;
+import io.sinkron.common.Rights;
 import java.util.HexFormat;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * The ids of clients: a name for people, a dot, and 64 random bits in hexadecimal. Each start of a client has a new id,
  * so clients may share a name, and none can pass for a member.
+ *
+ * <p>The id of a limited client also names its service, as in {@code pod._billing.0123456789abcdef}. Its member checks
+ * that, because an id gives access to a client's connection, grants and remembered answers.
  */
 @NullMarked
 public final class ClientIds {
@@ -19,13 +24,29 @@ public final class ClientIds {
     public static final int MAX_NAME_LENGTH = NodeId.MAX_LENGTH - 17;
 
     private static final Pattern FORM = Pattern.compile(".+[.][0-9a-f]{16}");
+    private static final Pattern OF_SERVICE = Pattern.compile(".*[.]_(" + Rights.SERVICE_FORM + ")[.][0-9a-f]{16}");
 
     private ClientIds() {}
 
     /** Returns a new id. A name that is too long loses its beginning, because pods differ in the ends of theirs. */
     public static NodeId of(NodeId name, long random) {
-        String end = name.value().substring(Math.max(0, name.value().length() - MAX_NAME_LENGTH));
+        return of(name.value(), random);
+    }
+
+    /** Returns a new id for a client that is limited to a service. */
+    public static NodeId ofService(NodeId name, String service, long random) {
+        return of(name.value() + "._" + service, random);
+    }
+
+    private static NodeId of(String name, long random) {
+        String end = name.substring(Math.max(0, name.length() - MAX_NAME_LENGTH));
         return NodeId.of(end + "." + HexFormat.of().toHexDigits(random));
+    }
+
+    /** Returns the {@link Rights#prefix} of the service that an id names; empty if it names none. */
+    public static String servicePrefix(NodeId id) {
+        Matcher parts = OF_SERVICE.matcher(id.value());
+        return parts.matches() ? parts.group(1) + ":" : "";
     }
 
     /** Whether an id has the form of a client's. */

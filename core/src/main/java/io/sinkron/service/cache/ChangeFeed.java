@@ -55,6 +55,10 @@ public final class ChangeFeed {
         if (sinks.put(cache, sink) != null) {
             return;
         }
+        if (cache.isEmpty() && calls.rights().isPresent()) {
+            LOG.warn("Listeners of the unnamed cache get no events at a client that is limited to a service;"
+                    + " use a named cache");
+        }
         if (subscription == null) {
             lost = 0;
             members = calls.port().status().active();

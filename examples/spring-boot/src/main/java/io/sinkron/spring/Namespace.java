@@ -1,5 +1,6 @@
 package io.sinkron.spring;
 
+import io.sinkron.common.Rights;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -30,6 +31,16 @@ record Namespace(String name) {
                     .orElse(""));
         } catch (IllegalArgumentException wrong) {
             throw Property.wrong("namespace", String.valueOf(wrong.getMessage()));
+        }
+    }
+
+    /** Stops the start of a limited client whose caches and jobs would all be refused. */
+    void checkAgainst(Rights rights) {
+        if (!name.equals(rights.service())) {
+            throw Property.wrong(
+                    "namespace",
+                    "the certificate limits this client to the service '" + rights.service()
+                            + "', but the namespace is '" + name + "'; set it to '" + rights.service() + "'");
         }
     }
 

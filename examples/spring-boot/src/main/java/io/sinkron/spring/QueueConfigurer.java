@@ -1,12 +1,15 @@
 package io.sinkron.spring;
 
+import io.sinkron.BadRequestException;
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.IndeterminateException;
+import io.sinkron.Refusal;
 import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
 import io.sinkron.UnavailableException;
+import io.sinkron.common.Rights;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.spring.support.Futures;
@@ -44,6 +47,13 @@ final class QueueConfigurer {
     static void configure(Sinkron node, String queue, SinkronProperties.QueueOptions set, boolean isRequired) {
         String at = "queues." + queue;
         Property.set(at, new QueueConfigurer(at, set).settings, settings -> {
+            // While the cluster is unavailable, the member's refusal would come only after the start.
+            node.rights()
+                    .flatMap(rights ->
+                            rights.denyUse(queue).or(() -> settings.deadLetter().flatMap(rights::denySend)))
+                    .ifPresent(reason -> {
+                        throw new BadRequestException(new Refusal.BadRequest(Rights.FIELD, reason));
+                    });
             MessageQueue<Bytes> target = node.queue(queue, Codec.sharedBytes());
             try {
                 if (isRequired || node.cluster().isReady(ServiceKind.QUEUES)) {

@@ -14,10 +14,11 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param asWritten the first word
  * @param rest the words after it, without quotes
+ * @param isCutByComment whether a comment begins within the last of those words, with no space before it
  * @param place the line and the file, for errors
  */
 @NullMarked
-public record TokenLine(String asWritten, List<String> rest, String place) {
+public record TokenLine(String asWritten, List<String> rest, boolean isCutByComment, String place) {
     private static final Pattern WORD = Pattern.compile("[^\\s\\h]+");
     private static final Pattern QUOTED = Pattern.compile("([\"'])(.+)\\1");
     private static final Pattern FITS_A_HEADER = Pattern.compile("[\\x21-\\x7E\\xA1-\\xFF]+");
@@ -39,9 +40,11 @@ public record TokenLine(String asWritten, List<String> rest, String place) {
             if (!FITS_A_HEADER.matcher(words.get(0)).matches()) {
                 throw new IOException(place + " has a token with a character that HTTP can't send; use ASCII");
             }
-            String rest = String.join(" ", words.subList(1, words.size())).replaceFirst("#.*", "");
+            String all = String.join(" ", words.subList(1, words.size()));
+            String rest = all.replaceFirst("#.*", "");
+            boolean isCut = rest.length() < all.length() && !rest.isEmpty() && !rest.endsWith(" ");
             found.add(new TokenLine(
-                    words.get(0), words(rest).stream().map(TokenLine::unquoted).toList(), place));
+                    words.get(0), words(rest).stream().map(TokenLine::unquoted).toList(), isCut, place));
         }
         if (found.isEmpty()) {
             throw new IOException("'" + file + "' has no token");

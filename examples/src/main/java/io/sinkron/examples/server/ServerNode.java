@@ -119,7 +119,7 @@ public final class ServerNode implements AutoCloseable {
     }
 
     private static Sinkron client(NodeConfig config, UnaryOperator<Transport> transport) throws IOException {
-        return Sinkron.client()
+        Sinkron client = Sinkron.client()
                 .cluster(config.cluster())
                 .node(config.id().value())
                 .servers(config.part().addresses().stream()
@@ -128,6 +128,13 @@ public final class ServerNode implements AutoCloseable {
                 .transport(transport.apply(
                         config.security().tls().map(NettyTransport::create).orElseGet(NettyTransport::create)))
                 .start();
+        if (client.rights().isPresent()) {
+            client.close();
+            throw new IOException("--tls-cert: the certificate is limited to the service '"
+                    + client.rights().get().service()
+                    + "', and a server needs one for all names; give the rights to its tokens instead");
+        }
+        return client;
     }
 
     private static Sinkron.Builder member(NodeConfig config, NodeConfig.Member member, HostPort http)

@@ -199,8 +199,8 @@ final class Dialer {
             ClientHello answer = ClientHello.decode(frame, shared.context());
             SslHandler ssl = ctx.pipeline().get(SslHandler.class);
             if (ssl != null && !Credentials.ofPeer(ssl).isMember(answer.cluster(), answer.member())) {
-                throw new BadFrameException(
-                        "its certificate does not name member " + answer.member() + " of cluster " + answer.cluster());
+                throw new BadFrameException("its certificate does not name member " + answer.member() + " of cluster "
+                        + answer.cluster() + Credentials.ofPeer(ssl).explanation());
             }
             end();
             giveUp();

@@ -161,7 +161,10 @@ final class InboundHandler extends SimpleChannelInboundHandler<Frame> {
         if (ssl != null
                 && !Credentials.ofPeer(ssl)
                         .isMember(wiring.context().cluster(), hello.from().value())) {
-            refuse(ctx, "the certificate does not name node " + hello.from());
+            refuse(
+                    ctx,
+                    "the certificate does not name node " + hello.from()
+                            + Credentials.ofPeer(ssl).explanation());
             return;
         }
         hasIntroducedItself = true;

@@ -538,7 +538,11 @@ final class Link {
                     complain(ctx, "the TLS handshake failed: " + tls.cause());
                 } else if (!Credentials.ofPeer(ctx.pipeline().get(SslHandler.class))
                         .isMember(wiring.context().cluster(), peer.value())) {
-                    complain(ctx, "its certificate does not name it");
+                    complain(
+                            ctx,
+                            "its certificate does not name it"
+                                    + Credentials.ofPeer(ctx.pipeline().get(SslHandler.class))
+                                            .explanation());
                 } else {
                     hello(ctx.channel());
                 }

@@ -10,11 +10,22 @@ import java.util.Objects;
  * <ul>
  *   <li>The URI name {@code sinkron://orders/client} admits any number of clients, and never a member.
  *   <li>The URI name {@code sinkron://orders/member} admits members of any name, and clients.
+ *   <li>The URI name {@code sinkron://orders/service/billing} admits clients that may use only the locks, jobs, queues
+ *       and caches whose names begin with {@code billing:}. Beside it, {@code sinkron://orders/use/NAME} allows one more
+ *       name, and {@code sinkron://orders/send/QUEUE} allows sending to a queue. These names are percent-encoded, and a
+ *       final {@code *} makes one a prefix. Such a certificate must have no other {@code sinkron://} name, and never
+ *       admits a member. A call beyond its rights throws a {@link io.sinkron.BadRequestException} with the field
+ *       {@code rights}.
  *   <li>Without these, a certificate admits the member that it names, as a DNS subject alternative name or as the
  *       subject's common name. With URI names such as {@code sinkron://orders} it counts in those clusters only.
  * </ul>
  *
- * <p>Immutable.
+ * <p>A certificate is refused if it has a {@code sinkron://} name and also an alternative name that the JDK can't parse,
+ * such as a URI with a space.
+ *
+ * <p>The files are read again within a second of a change, and count for new connections. A node logs a warning and
+ * keeps its former files if the new ones are invalid, expired or not yet valid, or have other rights. Keys may be RSA,
+ * EC or Ed25519. The JDK's own TLS is used even if {@code netty-tcnative} is on the class path. Immutable.
  *
  * @param certificate this node's certificate, with the intermediate ones behind it
  * @param key its private key, PKCS#8, PKCS#1 or SEC1, and not encrypted; only the node should be able to read the file

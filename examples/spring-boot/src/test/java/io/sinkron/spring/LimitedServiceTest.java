@@ -1,0 +1,166 @@
+package io.sinkron.spring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.BadRequestException;
+import io.sinkron.Sinkron;
+import io.sinkron.TestAuthority;
+import io.sinkron.transport.netty.NettyTransport;
+import io.sinkron.transport.netty.TlsOptions;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** A Spring service whose certificate limits it to its own names, at a real member with TLS. */
+@Tag("slow")
+@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class LimitedServiceTest {
+    private static final AtomicInteger JOBS = new AtomicInteger();
+    private static final AtomicInteger HANDLED = new AtomicInteger();
+
+    private static TestAuthority.Issued billing;
+    private static String address;
+    private static Sinkron member;
+
+    @EnableCaching
+    @EnableScheduling
+    static class Billing {
+        @Cacheable(cacheNames = "prices", key = "#p0", sync = true)
+        public String price(String id, Supplier<String> source) {
+            return source.get();
+        }
+
+        @CacheEvict("prices")
+        public void evict(String id) {}
+
+        @WithLock("billing:account")
+        public boolean charge() {
+            return CurrentLock.get().isValid();
+        }
+
+        @Scheduled(fixedRate = 500)
+        @RunOnce(value = "renew", untilDone = true)
+        public void renew() {
+            JOBS.incrementAndGet();
+        }
+
+        @QueueListener("${inbox:billing:invoices}")
+        public void invoice(String text) {
+            HANDLED.incrementAndGet();
+        }
+    }
+
+    @BeforeAll
+    static void start(@TempDir Path directory) throws Exception {
+        TestAuthority authority = new TestAuthority(directory);
+        billing = authority.issue("billing", "service/billing", "send/orders");
+        TestAuthority.Issued files = authority.issue("member", "member");
+        address = freeAddress();
+        member = Sinkron.builder()
+                .node("n1")
+                .members("n1=" + address)
+                .transport(NettyTransport.create(new TlsOptions(files.certificate(), files.key(), files.authority())))
+                .volatileLog()
+                .start();
+        member.awaitReady(Apps.PATIENCE);
+    }
+
+    @AfterAll
+    static void stop() {
+        member.halt();
+    }
+
+    private static String freeAddress() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return "127.0.0.1:" + socket.getLocalPort();
+        }
+    }
+
+    private static List<Object> parts(Object... more) {
+        Stream<Object> usual = Stream.of(
+                Billing.class,
+                "sinkron.servers=" + address,
+                "sinkron.namespace=billing",
+                "sinkron.tls.certificate=" + billing.certificate(),
+                "sinkron.tls.key=" + billing.key(),
+                "sinkron.tls.authority=" + billing.authority());
+        return Stream.concat(usual, Stream.of(more)).toList();
+    }
+
+    /** Sets a property whose name has a colon, which {@link Apps#start} would take for the end of the name. */
+    private static BeanFactoryPostProcessor deadLetters(String queue, String target) {
+        Map<String, Object> property = Map.of("sinkron.queues." + queue + ".dead-letter-queue", target);
+        return beans -> beans.getBean(ConfigurableEnvironment.class)
+                .getPropertySources()
+                .addFirst(new MapPropertySource("queue", property));
+    }
+
+    @Test
+    void theStartersFeaturesNeedNoFurtherRight() {
+        Object[] parts =
+                parts(deadLetters("billing:invoices", "billing:failed")).toArray();
+        try (ConfigurableApplicationContext one = Apps.start(parts);
+                ConfigurableApplicationContext two = Apps.start(parts)) {
+            Billing first = one.getBean(Billing.class);
+            Billing second = two.getBean(Billing.class);
+            Supplier<String> locksOfLoads = () -> "locks: "
+                    + member.locks()
+                            .administration()
+                            .locks("spring-cache/", "", 10)
+                            .locks()
+                            .size();
+            assertEquals("locks: 1", first.price("1", locksOfLoads));
+            assertEquals("locks: 1", second.price("1", () -> "loaded again"));
+            first.evict("1");
+            assertEquals("new", second.price("1", () -> "new"));
+            assertTrue(first.charge());
+
+            QueueSender sender = one.getBean(QueueSender.class);
+            new TransactionTemplate(new FakeTransactions()).executeWithoutResult(status -> {
+                sender.send("billing:invoices", "invoice");
+                sender.send("orders", "order");
+                assertThrows(BadRequestException.class, () -> sender.send("shop:orders", "order"));
+            });
+            assertEquals(1, member.queues().status("orders").stats().ready());
+            Apps.await("the listener and the job have run", () -> HANDLED.get() == 1 && JOBS.get() >= 2);
+        }
+    }
+
+    @Test
+    void aMissingRightFailsTheStart() {
+        Apps.refused(parts("inbox=orders"), "use/orders");
+        Apps.refused(parts("sinkron.namespace=biling"), "sinkron.namespace", "set it to 'billing'");
+        Apps.refused(parts("sinkron.namespace="), "set it to 'billing'");
+    }
+
+    @Test
+    void foreignSettingsFailTheStartEvenWhileTheClusterIsUnavailable() throws IOException {
+        String nowhere = "sinkron.servers=" + freeAddress();
+        Apps.refused(parts(nowhere, "sinkron.required=false", "sinkron.queues.orders.max-deliveries=1"), "use/orders");
+        Apps.refused(parts(nowhere, "sinkron.required=false", deadLetters("billing:a", "failed")), "send/failed");
+    }
+}
