@@ -385,7 +385,8 @@ public final class CacheConfig<K, V> {
          *
          * <p>The entries that were written longest ago go first. An entry that was read since its last turn goes to the
          * end of that order instead. A client reports its reads about twice a second, and a member that restarts knows
-         * the order only roughly. A burst of writes may exceed the bound for a moment, by about a quarter or by 1 MiB.
+         * the order only roughly. After the cluster has spared 4,096 entries in a row, it evicts some that are in use.
+         * A burst of writes may exceed the bound for a moment, by about a quarter or by 1 MiB.
          * Writes that outrun eviction wait for it. Clients of release 0.2.0 can't use a cache with a bound.
          *
          * <p>The cluster keeps the bound until a node opens the cache with another one, or the cache is destroyed. A

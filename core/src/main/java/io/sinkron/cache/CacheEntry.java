@@ -7,7 +7,7 @@ import java.util.Objects;
  *
  * @param <V> the type of the value
  * @param value never null
- * @param version grows with every write of the key, over removals too; greater than 0. {@link CoherentCache#replaceIfVersion} and
+ * @param version grows with every write of the key, over removals too, and is the same at all nodes; greater than 0, below 2^53, and with gaps. {@link CoherentCache#replaceIfVersion} and
  *     {@link CoherentCache#removeIfVersion} compare it
  * @param expiresAtMillis when the entry ends by the cluster's time, in milliseconds since 1970; 0 for never. With a maximum idle time, reads put this off
  * @param isStale whether this may be outdated: only where stale reads were asked for

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A typed cache with the same content at every node of the cluster. A read returns the last value that was written before the read began, at whichever node. Reads of keys that
- * this node has a copy of need neither a lock nor the network.
+ * this node has a copy of need neither a lock nor the network. The node also remembers that a key is absent, but a read with a loader calls that loader each time.
  *
  * <pre>{@code
  * CoherentCache<String, Long> stock = node.cache("stock", Codec.utf8(), Codec.longs());
@@ -39,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>At a client, copies are always shared with its member, and {@link #lineStates} lists only the members. A client's
  * write has one effect even if its member dies, because an entry remembers the last write of its last 16 clients.
+ * The member's {@code cacheCapacity} also limits the copies of its clients. After 10 seconds without any read, a client's
+ * next read takes a round trip, and {@link #getIfLocal} finds nothing for up to 2 seconds.
  *
  * <p>There is one cache object for each name and node; closing it closes it for all its users there. Thread-safe.
  *
@@ -430,7 +432,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
 
     /**
      * Empties the cache at all nodes at one instant, whatever its size: a read that begins after this returns finds no entry from before. The cache's writer isn't told, so the
-     * next reads load the keys anew.
+     * next reads load the keys anew. The entries' memory is freed within seconds, even in a full cluster. The cache's name takes a little room until {@link #destroy}.
      *
      * @throws UnsupportedOperationException for the cache without a name, {@link Sinkron#cache()}
      */

@@ -15,7 +15,9 @@ public interface LockHandle extends AutoCloseable {
 
     /**
      * Returns the fencing token: a number that grows with each grant, over all locks, leaders and restarts. An owner
-     * that acquires a lock that it already holds gets the token of its first grant.
+     * that acquires a lock that it already holds gets the token of its first grant. Shared holders that are granted
+     * together have the same token, and a later one has a greater token while they still hold the lock. So only exclusive
+     * holders should store their token in a resource. Tokens stay below 2^53.
      *
      * @return the token, to be passed to the resource that the lock guards
      */

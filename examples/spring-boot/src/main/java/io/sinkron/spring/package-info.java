@@ -1,7 +1,7 @@
 /**
  * Sinkron in a Spring Boot application: a node from properties, {@link io.sinkron.spring.WithLock}, {@link
  * io.sinkron.spring.RunOnce}, {@link io.sinkron.spring.QueueListener}, {@link io.sinkron.spring.QueueSender}, and a
- * cache manager. The manual's page on Spring Boot teaches their use. This page has the rare cases.
+ * cache manager. The manual's pages on Spring Boot teach their use. This page has the rare cases.
  *
  * <h2>Placeholders</h2>
  *
@@ -54,7 +54,8 @@
  *     gets no placeholder, and the cache doesn't learn its method's return type.
  * <li>{@code Cache.get(key)} loads no class. It finds a value that another instance has put if the value consists of
  *     the JDK's classes, or if this instance has named its type in a method, in a call or in the option {@code type}.
- * <li>The instance that has put a value directly gets the object itself if JSON would change it.
+ * <li>The instance that has put a value directly gets the object itself if JSON would change it. Annotated methods
+ *     never get a value that JSON has changed.
  * <li>The warning about a field that a direct {@code put} loses comes once for each cache. Of a large value, only the
  *     first objects are checked. After about 100 values that JSON changes, only a sample of the puts is checked.
  * <li>Direct calls ignore the option {@code version}, also {@code Cache.get(key, loader)}. An annotated method gets a
@@ -63,6 +64,10 @@
  * </ul>
  *
  * <h2>Caches in transactions</h2>
+ *
+ * <p>A value that was put is stored as it is at the commit. A shared value that was loaded isn't stored if the transaction
+ * has changed the object since. Puts that follow an eviction in the same transaction stay. With {@code sync = true}, the
+ * other callers wait up to 3 seconds after the load for its commit, and then load the value themselves.
  *
  * <p>The cache {@code sinkron.spring.evictions} records which keys have changed, so that a transaction doesn't store a
  * value from an older snapshot. Instances of release 0.2.0 don't write these records. If another caller has put the key

@@ -5,13 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.FreePorts;
-import io.sinkron.Manual;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -48,11 +46,5 @@ class TeahouseIT {
             assertTrue(app.toString().contains("(v" + boot + "."), app::toString);
             assertFalse(app.toString().contains(" ERROR "), app::toString);
         }
-    }
-
-    @Test
-    void theApplicationHasTheManualsKotlin() throws IOException {
-        String source = Files.readString(Path.of("src/it/teahouse/src/main/kotlin/teahouse/Accounts.kt"));
-        assertTrue(source.contains(Manual.block("docs/recipes.md", "suspend fun")));
     }
 }

@@ -3,17 +3,12 @@ package teahouse
 import io.sinkron.Sinkron
 import io.sinkron.lock.LockRequest
 import java.time.Duration
-import kotlinx.coroutines.NonCancellable
 import kotlinx.coroutines.future.await
-import kotlinx.coroutines.withContext
+import kotlinx.coroutines.future.future
+import kotlinx.coroutines.supervisorScope
 
-// The recipe of docs/recipes.md.
-suspend fun withAccount(node: Sinkron, account: Int, work: suspend (token: Long) -> Unit) {
+// The recipe of docs/locks.md.
+suspend fun <T : Any> withAccount(node: Sinkron, account: Int, work: suspend (token: Long) -> T): T = supervisorScope {
     val request = LockRequest.exclusive("account/$account").maxWait(Duration.ofSeconds(5))
-    val lock = node.locks().lockAsync(request).await()
-    try {
-        work(lock.fencingToken())
-    } finally {
-        withContext(NonCancellable) { lock.closeAsync().await() }
-    }
+    node.locks().withLockAsync(request) { lock -> future { work(lock.fencingToken()) } }.await()
 }

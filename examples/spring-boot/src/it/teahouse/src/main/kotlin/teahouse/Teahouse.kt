@@ -9,12 +9,6 @@ import java.util.concurrent.BlockingQueue
 import java.util.concurrent.LinkedBlockingQueue
 import java.util.concurrent.TimeUnit
 import java.util.concurrent.atomic.AtomicInteger
-import kotlinx.coroutines.CompletableDeferred
-import kotlinx.coroutines.CoroutineStart
-import kotlinx.coroutines.Dispatchers
-import kotlinx.coroutines.awaitCancellation
-import kotlinx.coroutines.cancelAndJoin
-import kotlinx.coroutines.launch
 import kotlinx.coroutines.runBlocking
 import kotlinx.coroutines.yield
 import org.springframework.boot.ApplicationRunner
@@ -66,7 +60,7 @@ open class Teahouse {
             check(shelf.weigh(Blend("white")) == "blend/white")
             sender.send("deliveries", Blend("black-$start", 1_000))
             check(shelf.delivered.poll(60, TimeUnit.SECONDS) == Blend("black-$start", 1_000))
-            checkCoroutines(node)
+            checkCancellations(node)
         }
         result.exceptionOrNull()?.printStackTrace()
         val loops = Thread.getAllStackTraces().keys.count { it.name == "sinkron-n1" }
@@ -78,21 +72,6 @@ open class Teahouse {
         check(shelf.row(name) == listOf(Blend(name), Blend(name, 250, "tin")))
         repeat(2) { check(runBlocking { shelf.blend(name) } == Blend(name)) }
         check(shelf.loads.get() == 2) { "${shelf.loads} loads for two keys" }
-    }
-
-    /** A holder and a waiter are cancelled, and neither leaves the lock behind. */
-    private fun checkCoroutines(node: Sinkron) = runBlocking(Dispatchers.Default) {
-        val first = CompletableDeferred<Long>()
-        val holder = launch {
-            withAccount(node, 7) { token ->
-                first.complete(token)
-                awaitCancellation()
-            }
-        }
-        val earlier = first.await()
-        launch(start = CoroutineStart.UNDISPATCHED) { withAccount(node, 7) { error("the lock is held") } }.cancelAndJoin()
-        holder.cancelAndJoin()
-        withAccount(node, 7) { token -> check(token > earlier) }
     }
 }
 

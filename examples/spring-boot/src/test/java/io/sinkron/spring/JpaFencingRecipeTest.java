@@ -1,0 +1,138 @@
+package io.sinkron.spring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.sinkron.Manual;
+import io.sinkron.Postgres;
+import io.sinkron.Sinkron;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.io.DefaultResourceLoader;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
+import org.springframework.test.util.ReflectionTestUtils;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Runs the manual's fencing for JPA with Hibernate and a real PostgreSQL. */
+@Tag("slow")
+@Timeout(120)
+class JpaFencingRecipeTest {
+    private static final String PAGE = "docs/fencing.md";
+
+    private static Postgres database;
+    private static Class<?> account;
+    private static EntityManagerFactory entities;
+    private static Sinkron node;
+    private static ConfigurableApplicationContext app;
+    private static Object accounts;
+
+    @EnableTransactionManagement(proxyTargetClass = true)
+    static class Transactions {}
+
+    @BeforeAll
+    static void start() throws Exception {
+        database = Postgres.database();
+        database.execute(Manual.block(PAGE, "CREATE TABLE account"));
+        Class<?> recipe = Manual.load(Manual.block(PAGE, "class Accounts"));
+        ClassLoader loader = recipe.getClassLoader();
+        account = loader.loadClass(recipe.getName() + "$Account");
+
+        LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
+        factory.setResourceLoader(new DefaultResourceLoader(loader));
+        factory.setDataSource(new DriverManagerDataSource(database.url()));
+        factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+        factory.setManagedTypes(PersistenceManagedTypes.of(account.getName()));
+        factory.afterPropertiesSet();
+        entities = factory.getObject();
+
+        node = Sinkron.inMemory();
+        BeanFactoryPostProcessor loading = beans -> beans.setBeanClassLoader(loader);
+        app = Apps.start(node, loading, entities, JpaTransactionManager.class, Transactions.class, recipe);
+        accounts = app.getBean(recipe);
+    }
+
+    @AfterAll
+    static void stop() {
+        app.close();
+        node.close();
+        entities.close();
+    }
+
+    @BeforeEach
+    void openAccount() {
+        database.execute("DELETE FROM account; INSERT INTO account (id, balance) VALUES (7, 100)");
+    }
+
+    private static Object credit(long cents) {
+        return ReflectionTestUtils.invokeMethod(accounts, "credit", 7L, cents);
+    }
+
+    private static long balance() {
+        return database.number("SELECT balance FROM account");
+    }
+
+    private static void inTransaction(Runnable work) {
+        new TransactionTemplate(app.getBean(JpaTransactionManager.class)).executeWithoutResult(status -> work.run());
+    }
+
+    /** Looks the account up, as for a check of rights, and credits it after another request has done so. */
+    private static void lookUpAndCredit() {
+        SharedEntityManagerCreator.createSharedEntityManager(entities).find(account, 7L);
+        Apps.inThread(() -> credit(20)).join();
+        credit(10);
+    }
+
+    @Test
+    void anAccountThatTheCallersTransactionHasLoadedLosesNoCredit() {
+        inTransaction(JpaFencingRecipeTest::lookUpAndCredit);
+        assertEquals(130, balance());
+    }
+
+    /** Binds one entity manager to the thread, which is what {@code spring.jpa.open-in-view} does for a request. */
+    @Test
+    void anAccountThatTheRequestHasLoadedLosesNoCredit() {
+        try (EntityManager ofRequest = entities.createEntityManager()) {
+            TransactionSynchronizationManager.bindResource(entities, new EntityManagerHolder(ofRequest));
+            lookUpAndCredit();
+        } finally {
+            TransactionSynchronizationManager.unbindResource(entities);
+        }
+        assertEquals(130, balance());
+    }
+
+    @Test
+    void theRefreshKeepsAnEarlierCreditOfTheSameTransaction() {
+        inTransaction(() -> {
+            credit(20);
+            credit(10);
+        });
+        assertEquals(130, balance());
+    }
+
+    @Test
+    void aHolderWhoseSuccessorHasStoredItsTokenIsRejected() {
+        credit(20);
+        long token = database.number("SELECT lock_token FROM account");
+        assertEquals(1, Long.signum(token), "the flush keeps the stored token");
+
+        database.execute("UPDATE account SET lock_token = " + Long.MAX_VALUE);
+        assertThrows(IllegalStateException.class, () -> credit(10));
+        assertEquals(120, balance());
+    }
+}
