@@ -18,14 +18,18 @@ RUN chmod 755 /opt/sinkron/sinkron && /opt/sinkron/sinkron prepare
 USER 10001:10001
 WORKDIR /var/lib/sinkron
 VOLUME /var/lib/sinkron
-ENV SINKRON_DATA_DIR=/var/lib/sinkron/data \
-    SINKRON_HTTP=0.0.0.0:8081
-# 7401: the nodes among themselves. 8081: the HTTP API.
+# A published port can't reach a container's loopback address. SINKRON_HTTP is for the server, SINKRON_HTTP_HOST for the demo.
+ENV PATH=/opt/sinkron:$PATH \
+    SINKRON_DATA_DIR=/var/lib/sinkron/data \
+    SINKRON_HTTP=0.0.0.0:8081 \
+    SINKRON_HTTP_HOST=0.0.0.0
+# 7401: members and Java clients. 8081: the HTTP API.
 EXPOSE 7401 8081
 # The exec form and the launcher's exec make java process 1: it gets SIGTERM itself and drains.
 STOPSIGNAL SIGTERM
 # The shell's own sockets, so that the image needs no HTTP client and no second JVM starts every few seconds.
+# Only built-in commands: Docker kills the shell of a check that times out, and Java would never reap its children.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=3 \
-    CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/8081 && printf 'GET /health/ready?service=locks HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' >&3 && head -n 1 <&3 | grep -q ' 200 '"]
+    CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/8081 && printf 'GET /health/ready?service=locks HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' >&3 && read -r _ status _ <&3 && [[ $status == 200 ]]"]
 ENTRYPOINT ["/opt/sinkron/sinkron", "-XX:MaxRAMPercentage=70", "-XX:+ExitOnOutOfMemoryError"]
 CMD ["server"]

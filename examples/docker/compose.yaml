@@ -1,5 +1,7 @@
 # Three nodes and a Redis. From the repository's root: docker compose -f examples/docker/compose.yaml up --build
 # With Prometheus (http://127.0.0.1:9090) and Grafana (http://127.0.0.1:3000) too: add --profile monitoring before "up".
+# If a port is taken, choose another with its variable, as in: N1_PORT=17401 N1_HTTP_PORT=18081 docker compose … up
+# Commands, backup and restore: docs/deployment.md#docker-compose
 name: sinkron
 
 x-node: &node
@@ -11,7 +13,8 @@ x-node: &node
   stop_grace_period: 40s
   networks: [sinkron]
   read_only: true
-  tmpfs: [/tmp]
+  # Netty unpacks its native library there, and can load it only with "exec".
+  tmpfs: ["/tmp:exec"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   depends_on:
@@ -20,6 +23,8 @@ x-node: &node
 
 x-environment: &environment
   SINKRON_PEERS: n1=n1:7401,n2=n2:7401,n3=n3:7401
+  # A container has one address for each of its networks, and peers and clients may come from any of them.
+  SINKRON_BIND: 0.0.0.0:7401
   SINKRON_HTTP: 0.0.0.0:8081
   SINKRON_REDIS: redis://redis:6379
 
@@ -33,7 +38,7 @@ services:
     environment:
       <<: *environment
       SINKRON_ID: n1
-    ports: ["127.0.0.1:8081:8081"]
+    ports: ["127.0.0.1:${N1_PORT:-7401}:7401", "127.0.0.1:${N1_HTTP_PORT:-8081}:8081"]
     volumes: ["n1:/var/lib/sinkron"]
 
   n2:
@@ -42,7 +47,7 @@ services:
     environment:
       <<: *environment
       SINKRON_ID: n2
-    ports: ["127.0.0.1:8082:8081"]
+    ports: ["127.0.0.1:${N2_PORT:-7402}:7401", "127.0.0.1:${N2_HTTP_PORT:-8082}:8081"]
     volumes: ["n2:/var/lib/sinkron"]
 
   n3:
@@ -51,7 +56,7 @@ services:
     environment:
       <<: *environment
       SINKRON_ID: n3
-    ports: ["127.0.0.1:8083:8081"]
+    ports: ["127.0.0.1:${N3_PORT:-7403}:7401", "127.0.0.1:${N3_HTTP_PORT:-8083}:8081"]
     volumes: ["n3:/var/lib/sinkron"]
 
   redis:
@@ -77,7 +82,7 @@ services:
     profiles: [monitoring]
     restart: unless-stopped
     networks: [sinkron]
-    ports: ["127.0.0.1:9090:9090"]
+    ports: ["127.0.0.1:${PROMETHEUS_PORT:-9090}:9090"]
     volumes:
       - ./monitoring/prometheus.yml:/etc/prometheus/prometheus.yml:ro
       - ./monitoring/alerts.yml:/etc/prometheus/alerts.yml:ro
@@ -88,7 +93,7 @@ services:
     profiles: [monitoring]
     restart: unless-stopped
     networks: [sinkron]
-    ports: ["127.0.0.1:3000:3000"]
+    ports: ["127.0.0.1:${GRAFANA_PORT:-3000}:3000"]
     environment:
       # Only this machine reaches the port.
       GF_AUTH_ANONYMOUS_ENABLED: "true"
