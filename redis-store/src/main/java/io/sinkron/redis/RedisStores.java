@@ -20,6 +20,28 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The stores tell their node what is wrong with Redis, and which of its settings endanger acknowledged messages, as
  * {@linkplain io.sinkron.Finding findings}. Thread-safe.
+ *
+ * <h2>Connecting</h2>
+ *
+ * <p>The schemes {@code redis+ssl} and {@code redis+tls} mean the same as {@code rediss}. In a Redis Cluster, one node
+ * of the URI must answer at startup, and it may be a replica. A managed Redis with several shards behind one address
+ * needs no option. For a node with a volatile log, every start counts as a first start, and so needs Redis. On Redis 8,
+ * {@code fsynced} also works with {@code appendfsync everysec}, but each write then takes one or two seconds.
+ *
+ * <h2>Outages and a full Redis</h2>
+ *
+ * <p>If a member is lost while Redis is unavailable, the other members keep its unsaved cache writes until Redis
+ * returns. A node stays ready while Redis is full, because receives, acknowledgements, dead letters and removals still
+ * work. Deduplication ids and idempotency keys are deleted within seconds after they expire, even from idle queues.
+ *
+ * <p>Expired and removed cache entries leave Redis after {@link RedisOptions#absentLifetime}. Their keys and versions
+ * stay in {@code <prefix>:memory:waiting} until the members have stored all older values, so that an older value can't
+ * come back. That usually takes seconds. In a very small Redis, the versions of many tiny entries can take all the
+ * memory. The members then can't store their older values, and Redis stays full until {@code maxmemory} is raised.
+ *
+ * <p>Long operations, such as a redrive, run in steps of a few milliseconds, so that other users of Redis get their
+ * turn. A single message is never split, so a very large one blocks Redis for longer. If a redrive ends with an unknown
+ * outcome, repeating it continues it.
  */
 public final class RedisStores implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RedisStores.class);
@@ -80,7 +102,8 @@ public final class RedisStores implements AutoCloseable {
      * @throws IOException if Redis can't be used; the message is one line without the password. It is thrown at once if
      *     the name is unknown, if the port is closed at all its addresses, if Redis refuses the password or accepts no
      *     writes (a replica, or one that is still loading), if a TLS file can't be used, or if the versions of Lettuce
-     *     and Netty don't fit. While Redis or the name servers are silent, this method tries again for 30 s
+     *     and Netty don't fit. While Redis or the name servers are silent, or connections break after the login, this
+     *     method tries again for 30 s
      * @throws IllegalArgumentException for a URI that is none
      */
     public static RedisStores connect(String uri, RedisOptions options) throws IOException {
