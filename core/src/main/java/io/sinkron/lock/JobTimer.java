@@ -23,7 +23,8 @@ public interface JobTimer extends AutoCloseable {
     @FunctionalInterface
     interface Job {
         /**
-         * Does the work of one tick, on a thread of the timer's own.
+         * Does the work of one tick, on a thread of the timer's own. It may block without delaying other jobs. Set an MDC
+         * or other thread-local values here.
          *
          * @param due the time of the schedule for which the job runs; the same in every process
          * @param lock the job's lock, for its fencing token, {@link LockHandle#isValid} and

@@ -54,6 +54,9 @@ public interface LockHandle extends AutoCloseable {
      * runs the same tick. With {@code schedule} and {@code runOnce}, the tick is used up. The caller of {@code runOnce}
      * or {@code runUntilDone} gets the exception. This method doesn't use the network.
      *
+     * <p>In Spring, a {@code @RunOnce} method is told from the start of the application's shutdown. Other jobs are told only
+     * when the node closes, which is the shutdown's last step.
+     *
      * @return true from the start of the close on; always false for a lock that was not given to a job
      */
     default boolean isStopRequested() {

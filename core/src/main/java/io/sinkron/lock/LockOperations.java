@@ -184,8 +184,9 @@ public interface LockOperations {
      * <p>If the job throws, loses its lock or dies, another process runs it at once. Each process tries again after a
      * pause that doubles from a second to five minutes, until the following tick is due and takes this one's place. A new
      * timer first runs the latest tick that was due, if an earlier tick of the name counts and this one doesn't. If the
-     * name has no last tick, a run first records the millisecond before its own, so that it is repeated like any other. A
-     * first tick that falls due while no process has a timer is not made up for.
+     * name has no last tick, a run first records the millisecond before its own, so that it is repeated like any other.
+     * That uses up all earlier ticks, even if the run fails. A first tick that falls due while no process has a timer is
+     * not made up for.
      *
      * <p>A job that kills its process would do so again after each restart. So if a run with which a new timer makes up for
      * a tick dies, the next such run begins 1, 4, 16, and then always 60 minutes after its start. The waiting process has
@@ -224,8 +225,12 @@ public interface LockOperations {
      *     tick is given back as soon as this node reaches the cluster. Repeat the call: others may have got false.
      *     If this process exits instead, the tick may be lost. {@link #runUntilDone} loses none.
      * <li>A job that loses its lock while it runs is logged, and is the finding {@code job-lost-lock}. The call still
-     *     returns true. Closing the node waits up to 30 seconds for a running job.
+     *     returns true. Closing the node waits up to 30 seconds for a running job, but doesn't interrupt it. To take the
+     *     lock from a job that hangs, set {@link LockRequest#holdAtMost}.
      * </ul>
+     *
+     * <p>{@link #schedule} counts its ticks in milliseconds since 1970. Use the same unit if you may switch to it later.
+     * If you change the unit, rename the job: after a greater number has run, the cluster refuses all smaller ones.
      *
      * <p>The cluster keeps the last tick of each name until it is {@linkplain LockAdministration#forgetTick deleted}.
      * Needs feature level 2.
