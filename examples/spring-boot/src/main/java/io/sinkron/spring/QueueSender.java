@@ -19,9 +19,9 @@ import org.jspecify.annotations.NullMarked;
  * <p>Within a transaction a message is encoded at once, and sent after the commit. A rollback drops it, also one to an
  * earlier savepoint. Outside of a transaction it is sent at once, as by {@link MessageQueue#send}.
  *
- * <p>A message is lost if the process dies between the commit and the send. A send that fails then is logged as an
- * error, and doesn't reach the caller, whose work is committed. Where that is not acceptable, use an outbox, such as
- * the event registry of Spring Modulith.
+ * <p>A message is lost if the process dies between the commit and the send. It is also lost if the send fails then,
+ * for example because the queue is full. That is logged as an error, and doesn't reach the caller, whose work is
+ * committed. Where that is not acceptable, use an outbox, as {@code docs/outbox.md} describes.
  *
  * <p>Reactive transactions are not covered. There a send blocks its thread, happens immediately, and is not undone by a
  * rollback. Use {@link MessageQueue#sendAsync} after the commit, or an outbox.

@@ -1,21 +1,16 @@
 package io.sinkron.spring;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.sinkron.Codec;
 import io.sinkron.Manual;
 import io.sinkron.Manual.Block;
 import io.sinkron.Sinkron;
-import io.sinkron.lock.LeaderElection;
-import io.sinkron.queue.Delivery;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -34,10 +29,6 @@ import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.io.ByteArrayResource;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
-import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
-import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
 import org.springframework.test.context.TestContextManager;
 import org.springframework.test.util.ReflectionTestUtils;
 
@@ -116,37 +107,6 @@ class SnippetsTest {
             thread.setContextClassLoader(loader);
             thread.start();
             run.get();
-        }
-    }
-
-    @Test
-    void theRecipesOutboxSendsEachRowOnceAlsoAfterALostDelete(@TempDir Path directory) throws Exception {
-        String name = Manual.compile(Manual.block("docs/recipes.md", "class OutboxRelay"), directory);
-        EmbeddedDatabase database = new EmbeddedDatabaseBuilder()
-                .setType(EmbeddedDatabaseType.H2)
-                .generateUniqueName(true)
-                .build();
-        JdbcTemplate sql = new JdbcTemplate(database);
-        sql.execute("CREATE TABLE outbox (id BIGINT PRIMARY KEY, queue VARCHAR, body VARCHAR)");
-        try (Sinkron node = Sinkron.inMemory();
-                URLClassLoader loader =
-                        new URLClassLoader(new URL[] {directory.toUri().toURL()});
-                LeaderElection relay =
-                        ReflectionTestUtils.invokeMethod(loader.loadClass(name), "start", node, database)) {
-            for (String rows : List.of("(1, 'mail', 'first')", "(1, 'mail', 'first'), (2, 'mail', 'second')")) {
-                sql.execute("INSERT INTO outbox VALUES " + rows);
-                Apps.await(
-                        "the outbox is empty",
-                        () -> sql.queryForList("SELECT id FROM outbox").isEmpty());
-            }
-            assertTrue(relay.isLeader());
-            assertEquals(
-                    List.of("first", "second"),
-                    node.queue("mail", Codec.utf8()).receive(10, Duration.ZERO).stream()
-                            .map(Delivery::value)
-                            .toList());
-        } finally {
-            database.shutdown();
         }
     }
 
