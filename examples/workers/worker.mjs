@@ -4,6 +4,9 @@
 //
 // Start several: one works, and the others wait for the lock. A worker that loses its lock or its session exits with
 // the status 3, so let a supervisor start it again. SINKRON_TOKEN has the token, if the servers ask for one.
+//
+// The body of an order is its number, as text of at most 128 bytes. Any other message becomes a dead letter, so give
+// `orders` a dead-letter queue.
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -85,9 +88,15 @@ async function work() {
   const wanted = { session, wait_ms: 2_000, visibility_timeout_ms: 5_000 };
   for (;;) {
     for (const order of (await call('POST', '/queues/orders/dequeue', wanted, wanted.wait_ms)).messages) {
-      // An order may be delivered twice; `dedup_id` makes one invoice of both deliveries. The fencing token lets the
-      // receiver refuse a worker that has lost its lock and has not noticed yet.
-      const invoice = { body: `invoice for ${order.body}`, dedup_id: order.id, headers: { token: `${token}` } };
+      const number = order.body; // A binary message has `body_base64` instead.
+      if (!number || Buffer.byteLength(number) > 128) {
+        const rejection = { receipts: [order.receipt], dead_letter: true, reason: 'not an order number' };
+        await call('POST', '/queues/orders/nack', rejection);
+        continue;
+      }
+      // An order may be delivered twice; `dedup_id` makes one invoice of both deliveries. It is the sender's number,
+      // because the message's own id changes in a redrive.
+      const invoice = { body: `invoice for ${number}`, dedup_id: number, headers: { 'idempotency-key': number } };
       await call('POST', '/queues/invoices/enqueue', { messages: [invoice] });
       await call('POST', '/queues/orders/ack', { receipts: [order.receipt] });
     }

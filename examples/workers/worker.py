@@ -4,6 +4,9 @@
 
 Start several: one works, and the others wait for the lock. A worker that loses its lock or its session exits with the
 status 3, so let a supervisor start it again. SINKRON_TOKEN has the token, if the servers ask for one.
+
+The body of an order is its number, as text of at most 128 bytes. Any other message becomes a dead letter, so give
+`orders` a dead-letter queue.
 """
 import http.client
 import json
@@ -98,9 +101,14 @@ def acquire():
 def work():
     wanted = {"session": session, "wait_ms": 2_000, "visibility_timeout_ms": 5_000}
     for order in call("POST", "/queues/orders/dequeue", wanted, wait_seconds=2)["messages"]:
-        # An order may be delivered twice; `dedup_id` makes one invoice of both deliveries. The fencing token lets the
-        # receiver refuse a worker that has lost its lock and has not noticed yet.
-        invoice = {"body": "invoice for " + order["body"], "dedup_id": order["id"], "headers": {"token": str(token)}}
+        number = order.get("body", "")  # A binary message has `body_base64` instead.
+        if not 0 < len(number.encode()) <= 128:
+            rejection = {"receipts": [order["receipt"]], "dead_letter": True, "reason": "not an order number"}
+            call("POST", "/queues/orders/nack", rejection)
+            continue
+        # An order may be delivered twice; `dedup_id` makes one invoice of both deliveries. It is the sender's number,
+        # because the message's own id changes in a redrive.
+        invoice = {"body": "invoice for " + number, "dedup_id": number, "headers": {"idempotency-key": number}}
         call("POST", "/queues/invoices/enqueue", {"messages": [invoice]})
         call("POST", "/queues/orders/ack", {"receipts": [order["receipt"]]})
 

@@ -182,7 +182,8 @@ public record ConsumerOptions(
      * Limits how long a handler may run. At the limit the handler is interrupted, and its message has failed: it is
      * retried, or becomes a dead letter with the reason {@code handler-timeout}. The message goes back after one more
      * second even if the handler ignores the interrupt. Such a handler keeps its place in {@link #concurrency()} until
-     * it returns.
+     * it returns. It can overlap the retry and the next message of its group, so give calls that ignore interrupts, such
+     * as those of JDBC, a shorter timeout of their own.
      *
      * <pre>{@code
      * jobs.subscribe(this::run, ConsumerOptions.defaults().handlerTimeout(Duration.ofMinutes(5)));

@@ -16,10 +16,14 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface Delivery<T> extends QueuedMessage<T> {
     /**
-     * Returns whether an earlier consumer may have begun this message. This is also true after a crash of a consumer
-     * with fast handlers, which {@link #attempt} doesn't count.
+     * Returns whether an earlier consumer may have begun this message since it arrived in this queue. This is also true
+     * after a crash of a consumer with fast handlers, which {@link #attempt} doesn't count.
      *
-     * @return false if no handler has seen the message before, other than to {@link #postpone} it
+     * <p>A dead letter or a {@linkplain QueueService#redrive redriven} message arrives as a new message, so its first
+     * delivery returns false although a handler may have done its work before. Never skip the look-up of an idempotency
+     * key because of this method.
+     *
+     * @return false if this queue has given the message to no handler before, other than to {@link #postpone} it
      */
     default boolean isRedelivered() {
         return attempt() > 1;

@@ -98,7 +98,8 @@ public record Message<T>(
     }
 
     /**
-     * Bounds the message's life.
+     * Bounds the message's life in the queue that it is sent to. A dead letter or a redriven message loses this limit. If
+     * a late message would do harm, also send its deadline in a header, and check it in the handler.
      *
      * @param newTimeToLive 1 ms to 30 days
      * @return the changed copy

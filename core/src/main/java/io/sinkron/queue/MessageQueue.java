@@ -79,15 +79,19 @@ public interface MessageQueue<T> {
      * follows it, because the key is the messages' {@linkplain Message#group group}.
      *
      * <pre>{@code
-     * reindex.sendLatest(document.id(), document.text(), Duration.ofSeconds(3));
+     * reindex.sendLatest(document.id(), document.id(), Duration.ofSeconds(3));
      * }</pre>
+     *
+     * <p>Send what has changed, and let the handler read its current state. A message that carries the state can become a
+     * dead letter, and overwrite a newer state when it is redriven.
      *
      * <p>The earlier message is replaced however long it has waited, also in a full queue. If a consumer has it and gives
      * it back, it is removed then. Plain sends to the group stay.
      *
      * <p>From feature level 5 on, the new message takes the earlier one's place in line, so a key that keeps changing
      * is delivered behind a backlog too. If the earlier one was delivered or is postponed, the new one goes to the end.
-     * It always waits for its quiet time, and for earlier plain sends to its group.
+     * It always waits for its quiet time, and for earlier plain sends to its group, but it can overtake other messages
+     * that were sent before it.
      *
      * <p>A call that was cancelled or has ended as unknown never replaces the message of a call that began afterwards.
      * Like any such send, it may still be delivered.
@@ -125,6 +129,8 @@ public interface MessageQueue<T> {
 
     /**
      * Receives messages, waiting for the first one if there is none. Each must be settled within the queue's visibility timeout, or it is delivered again.
+     * The call may return fewer messages than are ready: an answer has about 1 MiB at most, and a message that keeps
+     * timing out is delivered alone.
      *
      * @param max the most messages, 1 to 1 000
      * @param maxWait how long to wait, up to 30 s
@@ -188,6 +194,9 @@ public interface MessageQueue<T> {
      *     next = page.next().orElse(null);
      * }
      * }</pre>
+     *
+     * <p>To {@link #reschedule} the messages, collect all their ids first. A rescheduled message can appear again on a later
+     * page, so a loop that reschedules while it pages may never end.
      *
      * @param state which messages
      * @param after {@link Page#next} of the page before; empty for the first page

@@ -252,6 +252,9 @@ public interface QueueService {
     /**
      * Moves ready messages to another queue, such as dead letters back to the queue that they came from.
      *
+     * <p>Each arrives as a new message, with its body, headers, priority and group. It has a new {@linkplain
+     * QueuedMessage#id id}, no attempts and no time to live, and follows the messages that its group has there already.
+     *
      * <p>It takes the messages by priority. From feature level 5 on it takes the earlier ready messages of a group
      * before a later one, so the group keeps its order. They count towards {@code max}.
      *

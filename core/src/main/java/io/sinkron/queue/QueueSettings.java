@@ -13,6 +13,9 @@ import java.util.Optional;
  * QueueSettings.defaults().maxDeliveries(3).deadLetterQueue("orders-failed")
  * }</pre>
  *
+ * <p>Settings can change at any time. A new {@code maxDeliveries} or dead-letter queue applies from the next failure on,
+ * a new visibility timeout from the next delivery on, and a new retention to messages that are sent later.
+ *
  * <p>Zero means no bound, where that is allowed. Components are in milliseconds.
  *
  * @param visibilityTimeoutMillis how long a delivery stays invisible to others, 1 000 to 43 200 000
@@ -209,6 +212,9 @@ public record QueueSettings(
      * Sets the most bytes of messages that the queue may hold, so that its backlog leaves room for other queues and for
      * caches. A send that would exceed the bound is refused with {@link QueueFullException}. A message counts with its
      * body, headers and group, and about 400 bytes for its bookkeeping. A lower bound removes no message.
+     *
+     * <p>Redis counts the bytes of bounded queues only. If a queue in Redis has a backlog when it first gets this bound, its
+     * calls wait until the backlog has been measured.
      *
      * <pre>{@code
      * exports.reconfigure(settings -> settings.maxBytes(64 << 20));

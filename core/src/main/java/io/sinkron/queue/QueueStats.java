@@ -5,6 +5,8 @@ import java.time.Duration;
 /**
  * Numbers of a {@link MessageQueue}. Immutable. They add up: {@code enqueued = ready + delayed + inFlight + acked + dead + removed}.
  *
+ * <p>The HTTP API and the command line call {@code leaving} "moving", and include those messages in their "delayed".
+ *
  * @param ready messages that can be delivered now
  * @param delayed messages that are hidden until their delay is over
  * @param inFlight messages that were delivered and aren't settled

@@ -18,7 +18,16 @@ public interface QueuedMessage<T> {
      */
     T value();
 
-    /** {@return the id that {@link MessageQueue#send} returned} */
+    /**
+     * Returns the id of the message in this queue. Each delivery has the same id, which {@link MessageQueue#send}
+     * returned.
+     *
+     * <p>A message gets a new id whenever it moves to another queue, as a dead letter or in a {@linkplain
+     * QueueService#redrive redrive}. So the id is <b>not an idempotency key</b>. Let the sender put such a key into the
+     * body or a header, which both survive a move.
+     *
+     * @return the id
+     */
     String id();
 
     /** {@return the headers, in the order of their names} */
@@ -30,7 +39,11 @@ public interface QueuedMessage<T> {
     /** {@return the message's group, if it has one} */
     Optional<String> group();
 
-    /** {@return how often the message has been delivered: 1 for the first time} */
+    /**
+     * {@return how often this queue has delivered the message: 1 for the first time} Unlike {@link #failures}, this also
+     * counts deliveries that ended because their consumer was closed. It leaves out postponed deliveries, and may leave
+     * out one that ended in a crash.
+     */
     int attempt();
 
     /**

@@ -3,6 +3,7 @@ package io.sinkron.examples.orders;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sinkron.Codec;
+import io.sinkron.CodecException;
 import io.sinkron.Sinkron;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes an invoice for each order of a queue, and a report on a schedule. Run as many copies as you like; a folder
+ * Writes an invoice for each order of a queue, and a report on a schedule. Run as many instances as you like; a folder
  * that they share stands for their database. {@code docs/production.md} explains each part.
  *
  * <pre>
@@ -34,20 +35,24 @@ public final class OrderService {
     private static final ObjectMapper JSON =
             new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
 
-    /** The field {@code currency} was added later, so messages of older senders lack it. */
-    record Order(String customer, long cents, @Nullable String currency) {
+    /** The sender chooses the id. The field {@code currency} was added later, so older senders omit it. */
+    record Order(
+            String id,
+            String customer,
+            long cents,
+            @Nullable String currency) {
         Order {
             currency = currency == null ? "EUR" : currency;
         }
     }
 
     private final Path folder;
-    private final CoherentCache<String, Order> latestOrders;
+    private final CoherentCache<String, Order> recentOrders;
 
     private OrderService(Sinkron node, Path folder) throws IOException {
         this.folder = folder;
         Files.createDirectories(folder.resolve("invoices"));
-        latestOrders = node.cache(CacheConfig.builder("latest-orders", Codec.utf8(), json("order", Order.class))
+        recentOrders = node.cache(CacheConfig.builder("recent-orders", Codec.utf8(), json("order", Order.class))
                 .maxStoredBytes(16 << 20)
                 .timeToLive(Duration.ofDays(1))
                 .build());
@@ -73,7 +78,7 @@ public final class OrderService {
         OrderService service = new OrderService(node, Path.of(args[1]));
 
         MessageQueue<Order> orders = node.queue("orders", json("order", Order.class));
-        orders.reconfigure(settings -> settings.maxDeliveries(5).deadLetterQueue("orders-failed"));
+        orders.reconfigure(settings -> settings.deadLetterQueue("orders-failed"));
         orders.reconfigure(settings -> settings.maxBytes(64 << 20));
         node.queue("orders-failed", Codec.bytes()).reconfigure(settings -> settings.maxBytes(16 << 20));
         orders.subscribe(service::invoice, ConsumerOptions.defaults().concurrency(4));
@@ -83,22 +88,36 @@ public final class OrderService {
         try {
             node.whenStopped().join();
         } catch (CompletionException stopped) {
-            System.err.println("The node has stopped by itself: " + stopped.getCause());
+            System.err.println("The node has stopped unexpectedly: " + stopped.getCause());
             System.exit(1);
         }
     }
 
     private void invoice(Delivery<Order> delivery) throws IOException, InterruptedException {
-        Order order = delivery.value();
-        if (order.customer() == null || order.cents() <= 0) {
-            delivery.reject("an order needs a customer and an amount");
+        Order order;
+        try {
+            order = delivery.value();
+        } catch (CodecException unreadable) {
+            delivery.reject("an order must be JSON");
             return;
         }
-        System.out.println("invoicing " + delivery.id());
+        if (!isValid(order)) {
+            delivery.reject("an order needs an id, a customer and an amount");
+            return;
+        }
+        System.out.println("invoicing " + order.id());
         Thread.sleep(300); // stands for the call of a payment service
-        // The message's id names the file, so a second delivery writes no second invoice.
-        write(folder.resolve("invoices").resolve(delivery.id()), order.cents() + " " + order.currency());
-        latestOrders.put(order.customer(), order);
+        // The sender's id names the file, so a second delivery writes no second invoice, even after a redrive.
+        write(folder.resolve("invoices").resolve(order.id()), order.cents() + " " + order.currency());
+        recentOrders.put(order.id(), order);
+    }
+
+    /** The id becomes a file's name, so it must not be a path. */
+    private static boolean isValid(Order order) {
+        return order.id() != null
+                && order.id().matches("[\\w-]{1,64}")
+                && order.customer() != null
+                && order.cents() > 0;
     }
 
     private void report(Instant due) throws IOException {

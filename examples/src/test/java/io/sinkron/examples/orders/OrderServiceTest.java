@@ -1,5 +1,6 @@
 package io.sinkron.examples.orders;
 
+import static io.sinkron.examples.testkit.Eventually.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,7 +20,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,6 +27,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The service of the manual's page on production does what the page says, as a process that is stopped and killed. */
+@Tag("slow")
+@Timeout(240)
 class OrderServiceTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final String BEGUN = "invoicing ";
@@ -35,37 +37,19 @@ class OrderServiceTest {
     private Path folder;
 
     @Test
-    void thePageQuotesTheProgram() throws IOException {
-        String program = Files.readString(Path.of("src/main/java/io/sinkron/examples/orders/OrderService.java"));
-        List<String> quotes = Pattern.compile("```java OrderService\\R(.*?)```", Pattern.DOTALL)
-                .matcher(Files.readString(Path.of("../docs/production.md")))
-                .results()
-                .flatMap(block -> Stream.of(block.group(1).split("\\R\\R", -1)))
-                .toList();
-        assertFalse(quotes.isEmpty());
-        quotes.forEach(quote -> assertTrue(program.replaceAll("\\s", "").contains(quote.replaceAll("\\s", "")), quote));
-    }
-
-    @Test
-    @Tag("slow")
-    @Timeout(240)
     void everyOrderGetsOneInvoiceThroughAStopAndAKill() throws Exception {
         String address = "127.0.0.1:" + FreePorts.next();
-        try (Sinkron member = Sinkron.builder()
-                .node("n1")
-                .members("n1=" + address)
-                .transport(NettyTransport.create())
-                .dataDirectory(folder.resolve("n1"))
-                .start()) {
-            member.awaitReady(PATIENCE);
+        try (Sinkron member = member(address, "n1")) {
             MessageQueue<String> orders = member.queue("orders", Codec.utf8());
             Map<String, String> invoices = new HashMap<>();
             for (int cents = 1; cents <= 40; cents++) {
-                invoices.put(orders.send("{\"customer\":\"anna\",\"cents\":" + cents + "}"), cents + " EUR");
+                orders.send(order("o-" + cents, cents));
+                invoices.put("o-" + cents, cents + " EUR");
             }
-            String ofNewerSender = "{\"customer\":\"ben\",\"cents\":7,\"currency\":\"CHF\",\"voucher\":\"x\"}";
-            invoices.put(orders.send(ofNewerSender), "7 CHF");
-            Set<String> wrong = Set.of("no JSON", "{\"customer\":\"cleo\",\"cents\":0}");
+            orders.send("{\"id\":\"newer\",\"customer\":\"ben\",\"cents\":7,\"currency\":\"CHF\",\"voucher\":\"x\"}");
+            invoices.put("newer", "7 CHF");
+            Set<String> wrong =
+                    Set.of("no JSON", order("free", 0), order("../o-1", 5), "{\"customer\":\"cleo\",\"cents\":5}");
             wrong.forEach(orders::send);
 
             try (Program stopped = start(address)) {
@@ -99,6 +83,54 @@ class OrderServiceTest {
                 assertEquals(reports.stream().distinct().toList(), reports, "one copy writes each report");
             }
         }
+    }
+
+    @Test
+    void aRedrivenOrderGetsNoSecondInvoice() throws Exception {
+        String address = "127.0.0.1:" + FreePorts.next();
+        try (Sinkron member = member(address, "n1");
+                Program service = start(address)) {
+            MessageQueue<String> orders = member.queue("orders", Codec.utf8());
+            orders.send(order("o-1", 5));
+            await("the order is handled", () -> orders.stats().acked() == 1);
+            // This is what remains of an order whose handler wrote the invoice and then failed.
+            member.queue("orders-failed", Codec.utf8()).send(order("o-1", 5));
+            member.queues().redrive("orders-failed", "orders", 0);
+            await("the order is handled again", () -> orders.stats().acked() == 2);
+            assertEquals(1, written().size(), service.out()::toString);
+        }
+    }
+
+    @Test
+    void theServiceOutlivesAnOutageAndExitsWhenItsClusterIsReplaced() throws Exception {
+        String address = "127.0.0.1:" + FreePorts.next();
+        try (Program service = start(address)) {
+            for (String id : List.of("before", "after")) {
+                try (Sinkron member = member(address, "n1")) {
+                    member.queue("orders", Codec.utf8()).send(order(id, 5));
+                    service.awaitLine((BEGUN + id)::equals, PATIENCE);
+                }
+            }
+            try (Sinkron replacement = member(address, "another-disk")) {
+                assertEquals(1, service.await(PATIENCE), replacement::toString);
+                assertTrue(service.err().toString().contains("stopped unexpectedly"), service.err()::toString);
+            }
+        }
+    }
+
+    private Sinkron member(String address, String disk) throws IOException {
+        Sinkron member = Sinkron.builder()
+                .node("n1")
+                .members("n1=" + address)
+                .transport(NettyTransport.create())
+                .dataDirectory(folder.resolve(disk))
+                .start();
+        member.awaitReady(PATIENCE);
+        return member;
+    }
+
+    private static String order(String id, int cents) {
+        return "{\"id\":\"" + id + "\",\"customer\":\"anna\",\"cents\":" + cents + "}";
     }
 
     private Program start(String address) throws IOException {

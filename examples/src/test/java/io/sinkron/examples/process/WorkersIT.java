@@ -87,6 +87,40 @@ class WorkersIT {
         }
     }
 
+    @Test
+    void aBadOrderBecomesADeadLetterAndARedrivenOneGetsNoSecondInvoice() throws Exception {
+        try (ServerProcesses servers = new ServerProcesses(directory)) {
+            ApiCaller server = servers.node(0);
+            for (List<String> worker : List.of(
+                    List.of(Tools.required("python3"), "workers/worker.py", server.url()),
+                    List.of(Tools.required("node"), "workers/worker.mjs", server.url()))) {
+                server.call("PUT", "/queues/orders", "{'dead_letter':'orders-failed'}");
+                String orders = "{'body_base64':'/w=='},{'body':''},{'body':'" + "é".repeat(65) + "'},{'body':'7'}";
+                server.call("POST", "/queues/orders/enqueue", "{'messages':[" + orders + "]}")
+                        .is(201);
+                try (Program program = Program.startCommand(worker, Map.of())) {
+                    awaitAcks(server, 1);
+                    assertEquals(3, server.call("GET", "/queues/orders").integer("dead"));
+
+                    server.call("POST", "/queues/held/enqueue", "{'messages':[{'body':'7'}]}")
+                            .is(201);
+                    server.call("POST", "/queues/held/redrive", "{'to':'orders'}")
+                            .is(200);
+                    awaitAcks(server, 2);
+                    JsonNode invoices = server.call("GET", "/queues/invoices/messages")
+                            .is(200)
+                            .body();
+                    assertEquals(List.of("invoice for 7"), invoices.findValuesAsText("body"));
+                    assertEquals(List.of(), invoices.findValues("token"), "a receiver that fences would drop invoices");
+                    program.terminate();
+                    assertEquals(0, program.await(PATIENCE));
+                }
+                server.call("DELETE", "/queues/orders");
+                server.call("DELETE", "/queues/invoices");
+            }
+        }
+    }
+
     /** Starts a worker whose first server loses the answer to an acquire. Then it goes to the server with this index. */
     private Program start(List<String> worker, ServerProcesses servers, int next) throws IOException {
         List<String> command = new ArrayList<>(worker);
