@@ -315,8 +315,7 @@ final class ForwardedCalls {
             // The first attempt may reach the key through the old member when there is room again.
             end(
                     call,
-                    new Refusal.OutcomeUnknown(
-                            "the connection was lost, and the member was too busy to accept the retry"));
+                    new Refusal.OutcomeUnknown("the connection was lost, and the retry was refused for lack of room"));
         } else {
             end(call, call.mayHaveEffect() ? unknown() : answer);
         }

@@ -295,7 +295,7 @@ public final class ClientNode implements Machine {
         return lines;
     }
 
-    /** Returns why this client is not connected to a member that serves, or won't when its lease has ended. Thread-safe. */
+    /** Returns why this client has no member that serves, or won't when its lease has ended. Thread-safe. */
     public List<String> reasonsWithoutMember() {
         return reasons;
     }

@@ -290,8 +290,7 @@ final class ClientRequests {
             // The first attempt may reach the queue through the old member when there is room again.
             end(
                     open,
-                    new Refusal.OutcomeUnknown(
-                            "the connection was lost, and the member was too busy to accept the retry"));
+                    new Refusal.OutcomeUnknown("the connection was lost, and the retry was refused for lack of room"));
         } else if (open.request instanceof ClientRequest.ToQueue to) {
             end(open, RequestRules.answerOf(to.request(), open.attempt > 1, answer));
         } else {

@@ -139,7 +139,7 @@ final class CacheLoads<K, V> {
                         + " has passed, but the load of the key "
                         + wanted.key().label() + " of the cache '"
                         + parts.config().name()
-                        + "' goes on, within its loadTimeout of "
+                        + "' continues, within its loadTimeout of "
                         + parts.config().loadTimeout()
                         + "; read again, or raise timeout",
                 1));

@@ -94,7 +94,7 @@ public sealed interface CacheRefusal extends Refusal {
         public String detail() {
             return "Writing version " + version + " of the key " + key + " of the cache '" + cache
                     + "' to its store failed: " + reason
-                    + (isWithdrawn ? "; the cache was not changed" : "; the cache may still have it");
+                    + (isWithdrawn ? "; the cache does not keep the value" : "; the cache may still have it");
         }
 
         @Override

@@ -363,7 +363,7 @@ class LoadPromisesTest {
                     () -> caches.get(host).getAllAsync(List.of("k"), brief).get());
             assertEquals(
                     "Unavailable: the read's timeout of PT1S has passed, but the load of the key k of the cache 'c'"
-                            + " goes on, within its loadTimeout of PT10S; read again, or raise timeout",
+                            + " continues, within its loadTimeout of PT10S; read again, or raise timeout",
                     late.failures().get("k").getMessage());
         }
         cluster.isolate(1);

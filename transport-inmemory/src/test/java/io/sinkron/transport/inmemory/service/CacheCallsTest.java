@@ -408,7 +408,7 @@ class CacheCallsTest {
     void aWriterThatTakesTooLongFailsItsCallAndSaysWhetherTheCacheHasTheValue() {
         CoherentCache<String, String> cache = withWriter(() -> node.pass(3_500));
         WriterFailedException withdrawn = assertThrows(WriterFailedException.class, () -> cache.put("k", "v"));
-        assertRefusal("writer-failed", "it took longer than PT3S; the cache was not changed", withdrawn);
+        assertRefusal("writer-failed", "it took longer than PT3S; the cache does not keep the value", withdrawn);
         assertRefusal("writer-failed", "of the key k of", withdrawn);
         assertTrue(withdrawn.isRetryable());
         assertEquals(Refusal.Effect.UNKNOWN, withdrawn.refusal().effect());
