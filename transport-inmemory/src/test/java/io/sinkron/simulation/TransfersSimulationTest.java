@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Programs of users with mistakes that only a dying cluster shows, and the same programs without them: transfers
- * between accounts, and a consumer of orders. The page {@code docs/testing.md} explains them. The mistakes'
+ * between accounts, and a consumer of orders. The page {@code docs/simulation.md} explains them. The mistakes'
  * stories are printed.
  */
 class TransfersSimulationTest {

@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
@@ -93,6 +94,20 @@ class ReactiveJobTest {
         @Scheduled(fixedRate = 20)
         @RunOnce(value = "poll", untilDone = true)
         public Mono<?> poll() {
+            return work.steps().get();
+        }
+    }
+
+    static class AtStart {
+        private final Work work;
+
+        AtStart(Work work) {
+            this.work = work;
+        }
+
+        @Scheduled(fixedRateString = "100000d")
+        @RunOnce("once")
+        public Mono<?> once() {
             return work.steps().get();
         }
     }
@@ -166,6 +181,8 @@ class ReactiveJobTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("boot4")
     void aSecondCallForTheSameTickIsBusy() {
         Daily daily = daily(() -> runs.around(Mono.never()));
         Disposable call = daily.invoices().subscribe();
@@ -183,6 +200,8 @@ class ReactiveJobTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("boot4")
     void untilDoneCallsTheMethodAgainAndASuccessClearsTheFinding() {
         AtomicInteger calls = new AtomicInteger();
         Sinks.Empty<Void> end = Sinks.empty();
@@ -217,6 +236,23 @@ class ReactiveJobTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("boot4")
+    void springCancelsAJobAtTheShutdownAndWithoutUntilDoneItsTickIsLost() {
+        var app = start(() -> runs.around(Mono.never()), Scheduling.class, AtStart.class);
+        Apps.await("it runs", () -> runs.running.get() == 1);
+        app.close();
+        Apps.await(
+                "the loss is logged",
+                () -> !logs.with("WARN", "is used", "was cancelled").isEmpty());
+        start(() -> runs.work(1), Scheduling.class, AtStart.class);
+        Apps.await("the tick is skipped", () -> !logs.with("'once' skips").isEmpty());
+        assertEquals("0 done, 1 at a time", runs.toString());
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("boot4")
     void aCallThatOnlyWaitsEndsQuietlyWhenTheShutdownCancelsIt() {
         Disposable holder = daily(() -> runs.around(Mono.never())).invoices().subscribe();
         Apps.await("it runs", () -> runs.running.get() == 1);
@@ -264,6 +300,8 @@ class ReactiveJobTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("boot4")
     void aJobDoesNotWaitForItsCallersTransaction() {
         Daily daily = daily(() -> first().inTransaction(runs.work(1)));
         daily.inTransaction(daily.report().then()).block(PATIENCE);
@@ -272,6 +310,8 @@ class ReactiveJobTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("boot4")
     void aCancelReachesTheResultEvenIfTheBodyHasSwallowedTheInterrupt() {
         CompletableFuture<Void> began = new CompletableFuture<>();
         Daily daily = daily(() -> {

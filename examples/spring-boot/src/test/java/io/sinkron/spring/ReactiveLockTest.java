@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationHandler;
 import io.micrometer.observation.ObservationRegistry;
+import io.sinkron.Codec;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.lock.LockHandle;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -39,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
@@ -192,16 +195,17 @@ class ReactiveLockTest {
         return Exceptions.unwrap(assertThrows(RuntimeException.class, () -> call.block(PATIENCE)));
     }
 
-    /** Releases the lock "a" by force, and completes when this node knows. */
+    /** Releases the current lock by force, and completes when its handle knows. */
+    private static Mono<LockHandle> loseCurrent() {
+        return ReactiveCurrentLock.get().publishOn(Schedulers.boundedElastic()).doOnNext(lock -> {
+            node.locks().administration().forceRelease(lock.name());
+            Apps.await("the holder knows", () -> !lock.isValid());
+        });
+    }
+
+    /** Loses the lock "a" through a re-entrant call, because the current lock may be another one. */
     private static Mono<Void> lose() {
-        Mono<LockHandle> loss = ReactiveCurrentLock.get()
-                .publishOn(Schedulers.boundedElastic())
-                .doOnNext(witness -> {
-                    node.locks().administration().forceRelease("a");
-                    Apps.await("the holder knows", () -> !witness.isValid());
-                });
-        // A re-entrant call gets a handle of the same hold, also where the current lock is another one.
-        return locked.one("a", () -> loss)
+        return locked.one("a", ReactiveLockTest::loseCurrent)
                 .onErrorComplete(NotHolderException.class)
                 .then();
     }
@@ -394,6 +398,18 @@ class ReactiveLockTest {
         assertTrue(inBlocking.getMessage().contains("uses CurrentLock.get()"), inBlocking::toString);
     }
 
+    /** A grant that is quicker than its subscriber lets the body run on the subscriber's thread. */
+    @Test
+    void aReactiveBodyDoesNotSeeTheLockOfItsThread() {
+        Runnable body = () -> assertThrows(IllegalStateException.class, CurrentLock::get);
+        ProxyFactory proxy = new ProxyFactory(body);
+        proxy.addAdvice((MethodInterceptor) CurrentLock::proceedWithoutLock);
+        assertEquals("blocking", locked.blocking(() -> {
+            ((Runnable) proxy.getProxy()).run();
+            return CurrentLock.get().name();
+        }));
+    }
+
     @Test
     void aWrongNameIsAnErrorOfTheResult() {
         Mono<String> result = locked.one(null, ReactiveLockTest::done);
@@ -497,6 +513,34 @@ class ReactiveLockTest {
         assertNotEquals(tokens.get(0), next.join());
         assertEquals(1, Set.copyOf(tokens).size());
         assertEquals("5 done, 1 at a time", runs.toString());
+    }
+
+    @Test
+    void aLockThatIsGrantedAfterTheEndOfItsCallersTransactionIsReleased() {
+        CompletableFuture<String> detached;
+        try (LockHandle held = node.locks().lock(LockRequest.exclusive("a"))) {
+            detached = bank.inTransaction(() ->
+                            Mono.deferContextual(context -> Mono.just(locked.one(held.name(), ReactiveLockTest::done)
+                                    .contextWrite(context)
+                                    .toFuture())))
+                    .block(PATIENCE);
+        }
+        assertEquals("done", detached.join());
+        assertFalse(Apps.isHeld(node, "a"));
+    }
+
+    /** The limits that the guide names. */
+    @Test
+    void anOperatorWithinTheLockCommitsAfterALossAndASenderIgnoresARollback() {
+        Mono<LockHandle> unseen = loseCurrent().as(TransactionalOperator.create(transactions)::transactional);
+        assertInstanceOf(NotHolderException.class, failure(locked.one("a", () -> unseen)));
+
+        failure(bank.inTransaction(() -> {
+            app.getBean(QueueSender.class).send("mails", "sent");
+            return Mono.error(new ArithmeticException());
+        }));
+        assertEquals(List.of("commit", "rollback"), transactions.ends);
+        assertEquals(1, node.queue("mails", Codec.utf8()).stats().ready());
     }
 
     @Test

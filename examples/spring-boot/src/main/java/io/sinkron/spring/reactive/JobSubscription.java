@@ -93,7 +93,7 @@ public final class JobSubscription {
      */
     public void attempt(LockHandle lock, UnaryOperator<LockHandle> nested, Observation observation) throws Throwable {
         if (sink.isCancelled()) {
-            throw new InterruptedException("the job was cancelled");
+            throw cancelled();
         }
         CompletableFuture<Void> idle = new CompletableFuture<>();
         Hold call = new Hold(() -> {
@@ -113,9 +113,15 @@ public final class JobSubscription {
                 Thread.currentThread().interrupt();
             }
             Futures.await(result);
+        } catch (InterruptedException interrupted) {
+            throw sink.isCancelled() ? cancelled() : interrupted;
         } finally {
             // After a cancel, a transaction may still be ending.
             call.leave().thenCompose(none -> idle).join();
         }
+    }
+
+    private static InterruptedException cancelled() {
+        return new InterruptedException("the subscription to the job was cancelled");
     }
 }
