@@ -18,11 +18,16 @@ import io.sinkron.Sinkron;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockRequest;
+import io.sinkron.lock.LockService;
 import io.sinkron.lock.LockStatus;
 import io.sinkron.lock.LockTimeoutException;
 import io.sinkron.lock.NotHolderException;
+import io.sinkron.spring.reactive.Invocation;
+import io.sinkron.spring.reactive.LockedSubscription;
+import io.sinkron.spring.reactive.ResultKind;
 import io.sinkron.transport.inmemory.TestCluster;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -332,6 +337,26 @@ class ReactiveLockTest {
         } finally {
             mayReturn.complete(null);
         }
+    }
+
+    @Test
+    void aGrantThatOvertakesItsCancelIsReleased() {
+        CompletableFuture<LockHandle> asked = new CompletableFuture<>() {
+            @Override
+            public boolean cancel(boolean mayInterrupt) {
+                return false;
+            }
+        };
+        LockService locks = (LockService) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {LockService.class}, (proxy, method, arguments) -> asked);
+        Mono<?> result = (Mono<?>) LockedSubscription.result(
+                new Invocation(null, ResultKind.MONO, CurrentLock::proceedWithoutLock),
+                () -> locks,
+                () -> LockRequest.exclusive("a"),
+                request -> Observation.NOOP);
+        result.subscribe().dispose();
+        asked.complete(node.locks().lock(LockRequest.exclusive("a")));
+        Apps.await("the grant is released", () -> !Apps.isHeld(node, "a"));
     }
 
     @Test
