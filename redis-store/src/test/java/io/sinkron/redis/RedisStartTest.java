@@ -161,6 +161,13 @@ class RedisStartTest {
     }
 
     @Test
+    void aRefusalAfterTheHandshakeIsNotTriedAgain() {
+        redis.command("ACL", "SETUSER", "default", "-@scripting");
+        assertRefused(redis.uri(), "NOPERM");
+        assertFalse(hasTriedAgain());
+    }
+
+    @Test
     void aServerThatHangsUpBeforeAnyAnswerIsNotTriedAgain() throws Exception {
         try (ServerSocket server = new ServerSocket(0, 8, LOOPBACK)) {
             server.setSoTimeout(30_000);
