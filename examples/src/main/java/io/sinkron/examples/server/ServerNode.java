@@ -101,7 +101,7 @@ public final class ServerNode implements AutoCloseable {
             open.add("the HTTP API on " + config.http() + " needs no token (--token-file)");
         }
         if (!open.isEmpty()) {
-            LOG.warn("Use a private network, for {}", String.join(", and ", open));
+            LOG.warn("Use a private network, because {}", String.join(", and ", open));
         }
     }
 

@@ -675,6 +675,7 @@ class DashboardTest {
     private static void picture(String name, int width) throws Exception {
         String pictures = System.getProperty("sinkron.pictures");
         if (pictures != null) {
+            Browser.await("the events", () -> !browser.texts(".status").get(0).contains("no events"));
             Path folder = Files.createDirectories(Path.of(pictures));
             browser.picture(folder.resolve(width == WIDE ? name + ".png" : name + "-narrow.png"));
         }
