@@ -37,15 +37,18 @@ final class BackupCommands {
     /** {@code cluster backup DIR}: downloads a node's snapshot. */
     @Command(
             name = "backup",
-            description =
-                    "Saves messages, cache memory, locks, sessions and settings of a running cluster to a new directory.")
+            description = "Saves the messages, cache entries, locks, sessions and settings of a running cluster"
+                    + " to a new directory.")
     static final class Backup implements Callable<Integer> {
         private final Streams streams;
 
         @Mixin
         private ClientOptions client;
 
-        @Parameters(index = "0", paramLabel = "DIR", description = "The backup. Must not exist, or be empty.")
+        @Parameters(
+                index = "0",
+                paramLabel = "DIR",
+                description = "The directory for the backup. It must be new or empty.")
         private Path directory;
 
         @Option(
@@ -59,7 +62,7 @@ final class BackupCommands {
         @Option(
                 names = "--from",
                 paramLabel = "FILE",
-                description = "Takes a download of GET /cluster/backup, and calls no node.")
+                description = "Reads a file downloaded from GET /cluster/backup instead of calling a node.")
         private Path from;
 
         @Option(names = "--bind", paramLabel = "HOST:PORT", description = "Deprecated, and without effect.")
@@ -179,8 +182,8 @@ final class BackupCommands {
         @Option(
                 names = "--peers",
                 paramLabel = "ID=HOST:PORT,...",
-                description = "With --id: all nodes, as for the server. The others start with empty directories, and"
-                        + " become voters by themselves.")
+                description = "With --id: all members of the new cluster, written as for the server. The other"
+                        + " members start with empty directories and become voters automatically.")
         private @Nullable Peers peers;
 
         Restore(Streams streams) {

@@ -116,7 +116,8 @@ final class CacheAdminCommands {
     /** {@code cache clear CACHE}. */
     @Command(
             name = "clear",
-            description = "Empties a named cache at all nodes, also of values that were put. Needs the role admin.")
+            description = "Removes all entries of a named cache at all nodes, including those that no loader"
+                    + " can restore. Needs the role admin.")
     static final class Clear extends ReportingCommand {
         @Parameters(index = "0", paramLabel = "CACHE", description = "The cache's name.")
         private String cache = "";

@@ -9,13 +9,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code cache}: clients of the coherent cache. */
-@Command(name = "cache", description = "Client of the caches.", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "cache", description = "Reads, writes and clears caches.", synopsisSubcommandLabel = "COMMAND")
 final class CacheCommand {
     @Mixin
     private CommonOptions common;
 
     /** {@code cache get KEY}. */
-    @Command(name = "get", description = "Prints a key's value in the unnamed cache.")
+    @Command(name = "get", description = "Prints a key's value in the unnamed cache, the one that HTTP callers share.")
     static final class Get implements Callable<Integer> {
         private final Streams streams;
 

@@ -13,8 +13,8 @@ import picocli.CommandLine.Mixin;
 @NullMarked
 @Command(
         name = "check",
-        description = "Prints what is wrong in the cluster. Exits with 0 if nothing is, 3 for warnings only, 4 for"
-                + " anything worse, and 1 if no node answers.")
+        description = "Prints the cluster's current problems. Exits with 0 if there are none, 3 for"
+                + " warnings only, 4 for anything worse, and 1 if no node answers.")
 final class CheckCommand implements Callable<Integer> {
     private static final int WARNINGS = 3;
     private static final int WORSE = 4;

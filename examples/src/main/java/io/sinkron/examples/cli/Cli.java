@@ -191,7 +191,7 @@ public final class Cli {
     /** The program itself; does nothing without a command. */
     @Command(
             name = "sinkron",
-            description = "Locks, queues and a coherent cache over one consistent core.",
+            description = "Runs and manages a cluster that provides distributed locks, queues and caches.",
             mixinStandardHelpOptions = true,
             version = "sinkron 0.6.0")
     private static final class RootCommand implements Runnable {

@@ -31,8 +31,8 @@ final class ClientOptions {
             split = OptionValues.COMMA,
             splitSynopsisLabel = ",",
             defaultValue = "http://127.0.0.1:8081",
-            description = "HTTP API of a node. Several, with commas or repeated, are tried in turn. Default:"
-                    + " ${DEFAULT-VALUE}")
+            description = "The URL of a server's HTTP API. Give several, separated by commas or by repeating"
+                    + " the option, to try them in turn. Default: ${DEFAULT-VALUE}")
     private List<String> urls;
 
     @Option(
@@ -44,7 +44,8 @@ final class ClientOptions {
     @Option(
             names = "--tls-ca",
             paramLabel = "FILE",
-            description = "Whom to trust with https, in PEM. Default: the authorities that Java knows.")
+            description = "A PEM file with the certificate authorities to trust for https. Default: those that"
+                    + " Java trusts.")
     private Path tlsAuthority;
 
     /** A client of those nodes. */

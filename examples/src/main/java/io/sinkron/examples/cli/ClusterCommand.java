@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
 /** {@code cluster}: what a node knows of the cluster, and changes of its members. */
 @Command(
         name = "cluster",
-        description = "Client of the cluster's view and members.",
+        description = "Shows, checks, changes and backs up the cluster.",
         synopsisSubcommandLabel = "COMMAND")
 final class ClusterCommand {
     /** Empties a terminal; a file or pipe gets an empty line. */
@@ -25,7 +25,7 @@ final class ClusterCommand {
     private CommonOptions common;
 
     /** {@code cluster status}. */
-    @Command(name = "status", description = "Prints what a node knows of the cluster.")
+    @Command(name = "status", description = "Prints the members and the leader, as one node sees them.")
     static final class Status implements Callable<Integer> {
         private final Streams streams;
 
@@ -41,8 +41,7 @@ final class ClusterCommand {
 
         @Option(
                 names = "--contents",
-                description =
-                        "Also prints what the replicated state holds, as it does when that is full, and each cache's size.")
+                description = "Also prints what takes up the cluster's memory budget, and the size of each cache.")
         private boolean withState;
 
         @Override
@@ -138,9 +137,8 @@ final class ClusterCommand {
     /** {@code cluster upgrade}. */
     @Command(
             name = "upgrade",
-            description =
-                    "Raises the feature level once all members run the new release, and prints it. The older release"
-                            + " can't be started again afterwards.")
+            description = "Turns on the features of a new release once all members run it, and prints the new"
+                    + " feature level. A rollback to the older release is impossible afterwards.")
     static final class Upgrade implements Callable<Integer> {
         private final Streams streams;
 

@@ -7,7 +7,7 @@ final class CommonOptions {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "Properties file with options; its keys are the options without the dashes.")
+            description = "A properties file with options. Its keys are the option names without the leading dashes.")
     private String config;
 
     @Option(names = "--help", usageHelp = true, description = "Shows this text.")

@@ -29,32 +29,36 @@ final class ConfigureQueueCommand implements Callable<Integer> {
             names = "--visibility-timeout-ms",
             converter = OptionValues.Millis.class,
             paramLabel = "MS",
-            description = "How long a delivery stays invisible.")
+            description = "How long a delivered message is hidden from other consumers before it is delivered again.")
     private @Nullable Long visibilityMillis;
 
     @Option(
             names = "--max-deliveries",
             paramLabel = "N",
-            description = "Failed deliveries after which a message is dead; 0 for never.")
+            description =
+                    "The number of failed deliveries after which a message becomes a dead letter; 0 for no limit.")
     private @Nullable Long maxDeliveries;
 
-    @Option(names = "--dead-letter", paramLabel = "QUEUE", description = "Where dead messages go; empty to drop them.")
+    @Option(
+            names = "--dead-letter",
+            paramLabel = "QUEUE",
+            description = "The queue that receives dead letters; empty to discard them.")
     private @Nullable String deadLetter;
 
-    @Option(names = "--max-length", paramLabel = "N", description = "The most messages; 0 for no bound.")
+    @Option(names = "--max-length", paramLabel = "N", description = "The maximum number of messages; 0 for no limit.")
     private @Nullable Long maxLength;
 
     @Option(
             names = "--max-bytes",
             paramLabel = "BYTES",
-            description = "The most bytes of its messages; 0 for no bound.")
+            description = "The maximum total size of the messages; 0 for no limit.")
     private @Nullable Long maxBytes;
 
     @Option(
             names = "--retention-ms",
             converter = OptionValues.Millis.class,
             paramLabel = "MS",
-            description = "How long a message lives; 0 for no bound.")
+            description = "How long a message is kept before it expires; 0 for no limit.")
     private @Nullable Long retentionMillis;
 
     @Option(

@@ -29,15 +29,15 @@ final class DemoCommand implements Callable<Integer> {
     @Mixin
     private CommonOptions common;
 
-    @Option(names = "--once", description = "Ends after the tour: with 0 only if every check held.")
+    @Option(names = "--once", description = "Exits after the tour, with status 0 only if every check passed.")
     private boolean once;
 
     @Option(
             names = "--http-port",
             defaultValue = "8081",
             paramLabel = "PORT",
-            description =
-                    "Of the first node's HTTP API; the others have the next two. 0 for any free ones. Default: ${DEFAULT-VALUE}")
+            description = "The port of the first node's HTTP API; the other nodes use the next two. 0 chooses"
+                    + " free ports. Default: ${DEFAULT-VALUE}")
     private int httpPort;
 
     @Option(
@@ -58,8 +58,7 @@ final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "--redis",
             paramLabel = "URI",
-            description =
-                    "Keeps queues and the cache's memory in this Redis. Default: in the cluster's own replicated stores.")
+            description = "Stores messages and cache entries in this Redis. Default: the members store them.")
     private RedisUri redis;
 
     DemoCommand(Streams streams) {

@@ -70,7 +70,11 @@ final class LoadCommand implements Callable<Integer> {
     @Mixin
     private ClientOptions client;
 
-    @Option(names = "--rate", paramLabel = "N", defaultValue = "1000", description = "Requests a second. Default: 1000")
+    @Option(
+            names = "--rate",
+            paramLabel = "N",
+            defaultValue = "1000",
+            description = "Requests per second. Default: 1000")
     private int rate;
 
     @Option(
@@ -78,7 +82,7 @@ final class LoadCommand implements Callable<Integer> {
             converter = OptionValues.Seconds.class,
             paramLabel = "N",
             defaultValue = "30",
-            description = "How long. Default: 30")
+            description = "How many seconds the test runs. Default: 30")
     private int seconds;
 
     @Option(

@@ -20,7 +20,11 @@ final class LockAdminCommands {
     /** {@code lock list [PREFIX]}. */
     @Command(name = "list", description = "Prints the locks that are held or waited for.")
     static final class ListAll extends ReportingCommand {
-        @Parameters(index = "0", arity = "0..1", paramLabel = "PREFIX", description = "How the names begin.")
+        @Parameters(
+                index = "0",
+                arity = "0..1",
+                paramLabel = "PREFIX",
+                description = "Lists only the names that begin with this prefix.")
         private String prefix = "";
 
         ListAll(Streams streams) {
@@ -106,7 +110,8 @@ final class LockAdminCommands {
     /** {@code lock release NAME}. */
     @Command(
             name = "release",
-            description = "Takes a lock from its holders by force. They may still be at work. Needs the role admin.")
+            description = "Releases a lock by force, even though its holders may still be working. Needs the"
+                    + " role admin.")
     static final class Release extends ReportingCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "The lock.")
         private String name = "";

@@ -15,7 +15,10 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code lock}: clients of the lock manager. */
-@Command(name = "lock", description = "Client of the lock manager.", synopsisSubcommandLabel = "COMMAND")
+@Command(
+        name = "lock",
+        description = "Runs a command under a lock, and inspects locks and scheduled jobs.",
+        synopsisSubcommandLabel = "COMMAND")
 final class LockCommand {
     @Mixin
     private CommonOptions common;
@@ -36,7 +39,9 @@ final class LockCommand {
         @Mixin
         private ClientOptions client;
 
-        @Option(names = "--shared", description = "Takes the lock shared: any number of shared holders at once.")
+        @Option(
+                names = "--shared",
+                description = "Takes the lock in shared mode, which allows other shared holders at the same time.")
         private boolean shared;
 
         @Option(
@@ -52,9 +57,8 @@ final class LockCommand {
                 converter = OptionValues.Millis.class,
                 defaultValue = "30000",
                 paramLabel = "MS",
-                description =
-                        "How long the lock outlives this process, and an outage of all servers, before others can have"
-                                + " it. Default: ${DEFAULT-VALUE}")
+                description = "How long the lock stays held after this process dies or loses contact with all"
+                        + " servers. Default: ${DEFAULT-VALUE}")
         private long ttlMillis;
 
         @Parameters(index = "0", paramLabel = "NAME", description = "The lock.")

@@ -19,7 +19,7 @@ import picocli.CommandLine.Spec;
 /** {@code log}: looks at the log of a node that doesn't run, and repairs it when told to. See docs/backup.md. */
 @Command(
         name = "log",
-        description = "Verifies or repairs the log of a node that doesn't run.",
+        description = "Verifies or repairs the Raft log of a stopped node.",
         synopsisSubcommandLabel = "COMMAND")
 final class LogCommand {
     private static final int WELL = 0;
@@ -32,8 +32,7 @@ final class LogCommand {
     @Command(
             name = "verify",
             description =
-                    "Reports what is in a log and all that is damaged in it; changes nothing. Ends with 1 if anything"
-                            + " is.")
+                    "Reports a log's contents and any damage, without changing it. Exits with 1 if it is damaged.")
     static final class Verify implements Callable<Integer> {
         private final Streams streams;
 
@@ -124,9 +123,10 @@ final class LogCommand {
     @Command(
             name = "repair",
             description = {
-                "Says what would be cut off a damaged log; with --write, cuts it off, with a copy of each file beside"
-                        + " it.",
-                "The node then comes back as another server, for it may have lost what it promised."
+                "Shows which part of a damaged log must be removed. With --write, removes that part"
+                        + " and keeps a copy of each changed file.",
+                "The node then rejoins as if it had a new disk, because it may have lost writes that"
+                        + " it had acknowledged."
             })
     static final class Repair implements Callable<Integer> {
         private static final String WRITE = "--write";
@@ -142,7 +142,10 @@ final class LogCommand {
         @Mixin
         private LogDirectory directory;
 
-        @Option(names = WRITE, description = "Does it. Given on the command line only, never by a variable or a file.")
+        @Option(
+                names = WRITE,
+                description = "Makes the change instead of only showing it. Accepted only on the command line, not"
+                        + " from an environment variable or a file.")
         private boolean ignored;
 
         Repair(Streams streams) {

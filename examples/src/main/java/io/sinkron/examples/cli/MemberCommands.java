@@ -17,7 +17,7 @@ final class MemberCommands {
     private MemberCommands() {}
 
     /** {@code cluster add ID ADDRESS}. */
-    @Command(name = "add", description = "Adds a node that was started with --join; done once it votes.")
+    @Command(name = "add", description = "Adds a node that was started with --join, and waits until it is a member.")
     static final class Add implements Callable<Integer> {
         private final Streams streams;
 
@@ -30,7 +30,7 @@ final class MemberCommands {
         @Parameters(
                 index = "1",
                 paramLabel = "ADDRESS",
-                description = "HOST:PORT by which the others reach the node's --bind.")
+                description = "The HOST:PORT at which the other members reach the node.")
         private HostPort address;
 
         @Option(
@@ -39,7 +39,10 @@ final class MemberCommands {
                 description = "The address of its HTTP API, shown by cluster status.")
         private String http = "";
 
-        @Option(names = "--learner", description = "It follows and serves, but doesn't vote.")
+        @Option(
+                names = "--learner",
+                description = "Adds the node as a learner, which replicates the data and serves requests but"
+                        + " doesn't vote.")
         private boolean isLearner;
 
         @Option(
@@ -47,7 +50,7 @@ final class MemberCommands {
                 converter = OptionValues.Millis.class,
                 paramLabel = "MS",
                 defaultValue = "60000",
-                description = "How long it may take. Default: ${DEFAULT-VALUE}.")
+                description = "How long to wait for the change. Default: ${DEFAULT-VALUE}.")
         private long timeoutMillis;
 
         Add(Streams streams) {
@@ -69,7 +72,7 @@ final class MemberCommands {
     }
 
     /** {@code cluster remove ID}. */
-    @Command(name = "remove", description = "Removes a node from the cluster; done once it has left.")
+    @Command(name = "remove", description = "Removes a node from the cluster, and waits until it has left.")
     static final class Remove implements Callable<Integer> {
         private final Streams streams;
 
@@ -84,7 +87,7 @@ final class MemberCommands {
                 converter = OptionValues.Millis.class,
                 paramLabel = "MS",
                 defaultValue = "30000",
-                description = "How long it may take. Default: ${DEFAULT-VALUE}.")
+                description = "How long to wait for the change. Default: ${DEFAULT-VALUE}.")
         private long timeoutMillis;
 
         Remove(Streams streams) {
@@ -112,7 +115,11 @@ final class MemberCommands {
         @Mixin
         private ClientOptions client;
 
-        @Parameters(index = "0", arity = "0..1", paramLabel = "ID", description = "To whom. Default: any other voter.")
+        @Parameters(
+                index = "0",
+                arity = "0..1",
+                paramLabel = "ID",
+                description = "The member that should become the leader. Default: any other voter.")
         private String id;
 
         Transfer(Streams streams) {

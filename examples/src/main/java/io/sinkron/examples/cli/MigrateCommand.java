@@ -88,7 +88,8 @@ final class MigrateCommand implements Callable<Integer> {
     @Option(
             names = "--external",
             paramLabel = "none|queues|cache|both",
-            description = "What the old cluster kept outside its log. Needed only where the data doesn't tell.")
+            description = "What the old cluster stored outside its log. Needed only if that can't be detected"
+                    + " from the data.")
     private @Nullable String external;
 
     @Option(

@@ -48,7 +48,7 @@ final class QueueAdminCommands {
     }
 
     /** {@code queue list}. */
-    @Command(name = "list", description = "Prints all queues with their numbers of messages.")
+    @Command(name = "list", description = "Prints all queues with their message counts.")
     static final class ListAll extends ReportingCommand {
         ListAll(Streams streams) {
             super(streams);
@@ -80,7 +80,7 @@ final class QueueAdminCommands {
     }
 
     /** {@code queue stats NAME}. */
-    @Command(name = "stats", description = "Prints a queue's numbers and settings.")
+    @Command(name = "stats", description = "Prints a queue's statistics and settings.")
     static final class Stats extends OfQueue {
         Stats(Streams streams) {
             super(streams);
@@ -120,7 +120,7 @@ final class QueueAdminCommands {
         @Option(names = "--state", paramLabel = "STATE", description = "ready, delayed or in-flight. Default: ready")
         private State state = State.READY;
 
-        @Option(names = "--max", paramLabel = "N", description = "The most messages. Default: 20")
+        @Option(names = "--max", paramLabel = "N", description = "The maximum number of messages to print. Default: 20")
         private int max = 20;
 
         Peek(Streams streams) {
@@ -181,7 +181,7 @@ final class QueueAdminCommands {
                 description = "The queue that gets them. Default: the only queue whose dead letters go to NAME.")
         private String to = "";
 
-        @Option(names = "--max", paramLabel = "N", description = "The most messages. Default: all")
+        @Option(names = "--max", paramLabel = "N", description = "The maximum number of messages to move. Default: all")
         private @Nullable Integer max;
 
         Redrive(Streams streams) {
@@ -230,7 +230,7 @@ final class QueueAdminCommands {
     }
 
     /** {@code queue purge NAME}. */
-    @Command(name = "purge", description = "Removes all messages of a queue for good, also those in flight.")
+    @Command(name = "purge", description = "Permanently removes all messages of a queue, including those in flight.")
     static final class Purge extends OfQueue {
         @Option(
                 names = "--discard-redriven",
@@ -255,7 +255,7 @@ final class QueueAdminCommands {
     }
 
     /** {@code queue drop NAME}. The result describes the queue just before its removal. */
-    @Command(name = "drop", description = "Removes a queue for good, with its messages and settings.")
+    @Command(name = "drop", description = "Permanently removes a queue, with its messages and settings.")
     static final class Drop extends OfQueue {
         Drop(Streams streams) {
             super(streams);
@@ -275,7 +275,7 @@ final class QueueAdminCommands {
     }
 
     /** {@code queue pause NAME}. */
-    @Command(name = "pause", description = "Stops a queue's deliveries. It still takes messages.")
+    @Command(name = "pause", description = "Stops a queue's deliveries. The queue still accepts new messages.")
     static final class Pause extends OfQueue {
         Pause(Streams streams) {
             super(streams);

@@ -21,7 +21,10 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code queue}: clients of the queues. */
-@Command(name = "queue", description = "Client of the queues.", synopsisSubcommandLabel = "COMMAND")
+@Command(
+        name = "queue",
+        description = "Sends and receives messages, and manages queues.",
+        synopsisSubcommandLabel = "COMMAND")
 final class QueueCommand {
     @Mixin
     private CommonOptions common;
@@ -138,9 +141,8 @@ final class QueueCommand {
     /** {@code queue receive NAME}. */
     @Command(
             name = "receive",
-            description =
-                    "Takes messages; prints for each its receipt, a tab and its body, or with --ack the body alone."
-                            + " What can't be printed goes back to the queue.")
+            description = "Receives messages, and prints a line for each: the receipt, a tab and the body, or"
+                    + " only the body with --ack. A message that can't be printed returns to the queue.")
     static final class Receive implements Callable<Integer> {
         private final Streams streams;
 
@@ -151,7 +153,7 @@ final class QueueCommand {
                 names = "--max",
                 defaultValue = "1",
                 paramLabel = "N",
-                description = "The most messages. Default: ${DEFAULT-VALUE}")
+                description = "The maximum number of messages to receive. Default: ${DEFAULT-VALUE}")
         private int max;
 
         @Option(
@@ -159,7 +161,7 @@ final class QueueCommand {
                 converter = OptionValues.Millis.class,
                 defaultValue = "0",
                 paramLabel = "MS",
-                description = "How long to wait for the first. Default: ${DEFAULT-VALUE}")
+                description = "How long to wait for the first message. Default: ${DEFAULT-VALUE}")
         private long waitMillis;
 
         @Option(names = "--ack", description = "Acknowledges each message once it is printed.")
@@ -245,7 +247,7 @@ final class QueueCommand {
     }
 
     /** {@code queue ack NAME RECEIPT…}. */
-    @Command(name = "ack", description = "Removes delivered messages for good.")
+    @Command(name = "ack", description = "Acknowledges delivered messages, which removes them from the queue.")
     static final class Ack implements Callable<Integer> {
         private final Streams streams;
 
@@ -255,7 +257,11 @@ final class QueueCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "The queue.")
         private String name;
 
-        @Parameters(index = "1..*", arity = "1..*", paramLabel = "RECEIPT", description = "Receipts of deliveries.")
+        @Parameters(
+                index = "1..*",
+                arity = "1..*",
+                paramLabel = "RECEIPT",
+                description = "The receipts that receive printed.")
         private List<String> receipts;
 
         Ack(Streams streams) {
@@ -287,8 +293,8 @@ final class QueueCommand {
     /** {@code queue cancel NAME ID}. */
     @Command(
             name = "cancel",
-            description =
-                    "Removes a message that is with no consumer, by the id that send printed; fails if there is none.")
+            description = "Removes a ready or delayed message, given the id that send printed. Fails if the"
+                    + " message is in flight or gone.")
     static final class Cancel implements Callable<Integer> {
         private final Streams streams;
 
@@ -317,8 +323,8 @@ final class QueueCommand {
     /** {@code queue reschedule NAME ID DELAY_MS}. */
     @Command(
             name = "reschedule",
-            description =
-                    "Gives a message that is with no consumer another time, by the id that send printed; fails if there is none.")
+            description = "Changes when a ready or delayed message is delivered, given the id that send"
+                    + " printed. Fails if the message is in flight or gone.")
     static final class Reschedule implements Callable<Integer> {
         private final Streams streams;
 
@@ -335,7 +341,7 @@ final class QueueCommand {
                 index = "2",
                 paramLabel = "DELAY_MS",
                 converter = OptionValues.Millis.class,
-                description = "How long it stays hidden from now on; 0 delivers it now.")
+                description = "The new delay, counted from now; 0 makes the message ready immediately.")
         private long delayMillis;
 
         Reschedule(Streams streams) {

@@ -16,8 +16,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "recover",
         description = {
-            "Says what a cluster of this node alone would have; with --write, makes it.",
-            "For a node that is stopped, when a majority of the voters is lost for good."
+            "Shows what data a new cluster of only this node would have. With --write, creates that cluster.",
+            "Use it on a stopped node after a majority of the voters has been lost permanently."
         })
 final class RecoverCommand implements Callable<Integer> {
     private static final String WRITE = "--write";
@@ -33,7 +33,10 @@ final class RecoverCommand implements Callable<Integer> {
     @Mixin
     private LogDirectory directory;
 
-    @Option(names = WRITE, description = "Does it. Given on the command line only, never by a variable or a file.")
+    @Option(
+            names = WRITE,
+            description = "Makes the change instead of only showing it. Accepted only on the command line, not"
+                    + " from an environment variable or a file.")
     private boolean ignored;
 
     RecoverCommand(Streams streams) {

@@ -15,7 +15,7 @@ abstract class ReportingCommand implements Callable<Integer> {
     @Mixin
     private ClientOptions client = new ClientOptions();
 
-    @Option(names = "--json", description = "Prints one line of JSON, as the HTTP API has it.")
+    @Option(names = "--json", description = "Prints one line of JSON, with the fields of the HTTP API.")
     private boolean isJson;
 
     ReportingCommand(Streams streams) {

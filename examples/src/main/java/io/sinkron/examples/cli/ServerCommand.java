@@ -48,21 +48,20 @@ final class ServerCommand implements Callable<Integer> {
             names = "--id",
             converter = OptionValues.Name.class,
             paramLabel = "ID",
-            description =
-                    "This node's name, one of --peers unless it joins. Optional for a client, which adds a random part.")
+            description = "This node's name. It must be in --peers unless the node uses --join. Optional for a"
+                    + " client, which appends a random suffix.")
     private String id;
 
     @Option(
             names = "--peers",
             paramLabel = "ID=HOST:PORT,...",
-            description = "All nodes with the addresses they talk to each other by; the same on all. With --join, the"
-                    + " present members.")
+            description = "All members, with the addresses at which they reach each other. Use the same list on"
+                    + " every member. With --join, list the current members.")
     private Peers peers;
 
     @Option(
             names = "--join",
-            description =
-                    "Joins a cluster that is there already: serves once a member has added this node (cluster add).")
+            description = "Joins an existing cluster. The node starts serving after you add it with 'cluster add'.")
     private boolean join;
 
     @Option(
@@ -70,8 +69,8 @@ final class ServerCommand implements Callable<Integer> {
             split = OptionValues.COMMA,
             splitSynopsisLabel = ",",
             paramLabel = "HOST:PORT,...",
-            description = "Runs as a client of these members, instead of --peers: without a log or a vote. One address"
-                    + " will do, or one name for all.")
+            description = "Runs as a client of these members, which stores no data and doesn't vote. Use it"
+                    + " instead of --peers. One member's address is enough, or one DNS name for all.")
     private List<HostPort> servers = List.of();
 
     @Option(
@@ -91,7 +90,8 @@ final class ServerCommand implements Callable<Integer> {
     @Option(
             names = "--bind",
             paramLabel = "HOST:PORT",
-            description = "Where to listen for peers. Default: its own address in --peers; needed if it isn't there.")
+            description = "The address at which to listen for members and clients. Default: this node's address"
+                    + " in --peers. Required if the node isn't listed there.")
     private HostPort bind;
 
     @Option(
@@ -107,22 +107,20 @@ final class ServerCommand implements Callable<Integer> {
             split = OptionValues.COMMA,
             splitSynopsisLabel = ",",
             paramLabel = "NAME,...",
-            description =
-                    "Further host names under which clients reach the HTTP API, such as that of a proxy's upstream. IP"
-                            + " addresses, localhost and the hosts in --peers are known.")
+            description = "Additional host names by which callers reach the HTTP API, such as a proxy's"
+                    + " upstream name. IP addresses, localhost and the hosts in --peers are always accepted.")
     private Set<String> httpNames = Set.of();
 
     @Option(
             names = "--data-dir",
             paramLabel = "DIR",
-            description = "Where the node keeps its log; made if need be. A client ignores it.")
+            description = "The directory for the node's data, which is created if it is missing. A client ignores it.")
     private Path dataDirectory;
 
     @Option(
             names = "--redis",
             paramLabel = "URI",
-            description = "Keeps queues and the cache's memory in this Redis. Default: in the cluster's own replicated"
-                    + " stores.")
+            description = "Stores messages and cache entries in this Redis. Default: the members store them.")
     private RedisUri redis;
 
     @Option(
@@ -130,24 +128,24 @@ final class ServerCommand implements Callable<Integer> {
             converter = OptionValues.Name.class,
             paramLabel = "PREFIX",
             defaultValue = "sinkron",
-            description = "Begins every key in that Redis, so that clusters can share it. Default: ${DEFAULT-VALUE}")
+            description = "The prefix of all keys in Redis, so that several clusters can share one Redis."
+                    + " Default: ${DEFAULT-VALUE}")
     private String redisPrefix;
 
     @Option(
             names = "--state-budget",
             paramLabel = "SIZE",
-            description =
-                    "How much of the heap the cluster's messages, cache memory, locks and sessions may take, such as"
-                            + " 256m or 2g; the smallest member's counts. Default: half of the greatest heap (-Xmx).")
+            description = "How much heap the cluster's messages, cache entries, locks and sessions may use,"
+                    + " such as 256m or 2g. The smallest budget among the members applies. Default: half of"
+                    + " the maximum heap (-Xmx).")
     private ByteSize stateBudget = new ByteSize(Runtime.getRuntime().maxMemory() / 2);
 
     @Option(
             names = "--upgrade-delay-ms",
             converter = OptionValues.Millis.class,
             paramLabel = "MS",
-            description =
-                    "How long all members must have run a new release before the feature level rises, which ends the"
-                            + " way back to the older one. Default: an hour.")
+            description = "How long all members must have run a new release before its features are turned on."
+                    + " A rollback is impossible afterwards. Default: an hour.")
     private Long upgradeDelayMillis;
 
     @Option(
@@ -161,18 +159,23 @@ final class ServerCommand implements Callable<Integer> {
     @Option(
             names = "--token-file",
             paramLabel = "FILE",
-            description = "Tokens of the HTTP API, in lines TOKEN ROLE; the role is monitor, read, write or admin."
-                    + " Read again when it changes. Default: no token is needed.")
+            description = "A file with the tokens of the HTTP API, in lines TOKEN ROLE; the role is monitor,"
+                    + " read, write or admin. Rights such as service/billing may follow read or write. The"
+                    + " file is reloaded when it changes. Default: no token is needed.")
     private Path tokenFile;
 
     @Option(
             names = "--tls-cert",
             paramLabel = "FILE",
-            description = "This node's certificate in PEM, for the other nodes and for the HTTP API. It names the host"
-                    + " names of the API, and --id or the URI sinkron://sinkron/member (for a client: /client).")
+            description = "This node's certificate in PEM, used between nodes and for the HTTP API. It must"
+                    + " contain the API's host names, and either --id or the URI sinkron://CLUSTER/member. A"
+                    + " client needs sinkron://CLUSTER/client.")
     private Path tlsCertificate;
 
-    @Option(names = "--tls-key", paramLabel = "FILE", description = "Its private key in PEM, not encrypted.")
+    @Option(
+            names = "--tls-key",
+            paramLabel = "FILE",
+            description = "The certificate's private key in PEM, not encrypted.")
     private Path tlsKey;
 
     @Option(

@@ -46,14 +46,17 @@ final class SettingCommands {
     }
 
     /** {@code cluster set NAME VALUE}. */
-    @Command(name = "set", description = "Changes a setting for all nodes; prints the settings then.")
+    @Command(name = "set", description = "Changes a setting for all nodes, and prints the new settings.")
     static final class Change implements Callable<Integer> {
         private final Streams streams;
 
         @Mixin
         private ClientOptions client;
 
-        @Parameters(index = "0", paramLabel = "NAME", description = "As 'cluster settings' prints it.")
+        @Parameters(
+                index = "0",
+                paramLabel = "NAME",
+                description = "The setting's name, as 'cluster settings' prints it.")
         private String name;
 
         @Parameters(index = "1", paramLabel = "VALUE", description = "An integer, or a time such as 5s.")

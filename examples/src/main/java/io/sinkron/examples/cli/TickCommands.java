@@ -19,19 +19,24 @@ final class TickCommands {
     /** {@code lock ticks [PREFIX]}. */
     @Command(
             name = "ticks",
-            description = "Prints the last tick of each scheduled job, when it was recorded, and the job's name.")
+            description = "Prints each scheduled job's last tick (the due time of its last run), when that was"
+                    + " recorded, and the job's name.")
     static final class Show implements Callable<Integer> {
         private final Streams streams;
 
         @Mixin
         private ClientOptions client = new ClientOptions();
 
-        @Parameters(index = "0", arity = "0..1", paramLabel = "PREFIX", description = "How the names begin.")
+        @Parameters(
+                index = "0",
+                arity = "0..1",
+                paramLabel = "PREFIX",
+                description = "Lists only the names that begin with this prefix.")
         private String prefix = "";
 
         @Option(
                 names = "--details",
-                description = "Prints a table for people, with who runs each job and the members' findings about it.")
+                description = "Prints a table that also shows who runs each job and any problems with it.")
         private boolean hasDetails;
 
         Show(Streams streams) {
@@ -67,7 +72,10 @@ final class TickCommands {
     }
 
     /** {@code lock forget-tick NAME}. */
-    @Command(name = "forget-tick", description = "Deletes the last tick of a scheduled job, so that any tick can run.")
+    @Command(
+            name = "forget-tick",
+            description = "Deletes the record of a scheduled job's last run, so that it can run again for the"
+                    + " same or an earlier time.")
     static final class Forget implements Callable<Integer> {
         private final Streams streams;
 
