@@ -13,8 +13,12 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -25,6 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
@@ -34,11 +40,13 @@ import org.springframework.core.env.MapPropertySource;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.support.TransactionTemplate;
+import reactor.core.publisher.Mono;
 
 /** A Spring service whose certificate limits it to its own names, at a real member with TLS. */
 @Tag("slow")
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LimitedServiceTest {
+    private static final String SHARED_LOCK = "stock/" + "x".repeat(200);
     private static final AtomicInteger JOBS = new AtomicInteger();
     private static final AtomicInteger HANDLED = new AtomicInteger();
 
@@ -74,10 +82,33 @@ class LimitedServiceTest {
         }
     }
 
+    static class Reactive {
+        @WithLock(value = "#p0", maxWait = "60s")
+        public Mono<String> locked(String name, Mono<String> work) {
+            return work;
+        }
+    }
+
+    record Work(Runnable step) {}
+
+    static class Daily {
+        private final Work work;
+
+        Daily(Work work) {
+            this.work = work;
+        }
+
+        @Scheduled(cron = "${at}", zone = "UTC")
+        @RunOnce(value = "daily", untilDone = true)
+        public void run() {
+            work.step().run();
+        }
+    }
+
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
         TestAuthority authority = new TestAuthority(directory);
-        billing = authority.issue("billing", "service/billing", "send/orders");
+        billing = authority.issue("billing", "service/billing", "send/orders", "use/" + SHARED_LOCK);
         TestAuthority.Issued files = authority.issue("member", "member");
         address = freeAddress();
         member = Sinkron.builder()
@@ -147,6 +178,41 @@ class LimitedServiceTest {
             });
             assertEquals(1, member.queues().status("orders").stats().ready());
             Apps.await("the listener and the job have run", () -> HANDLED.get() == 1 && JOBS.get() >= 2);
+        }
+    }
+
+    @Test
+    void nestedReactiveCallsNeedOnlyTheRightToTheirLock() {
+        try (ConfigurableApplicationContext app =
+                Apps.start(parts(Reactive.class).toArray())) {
+            Reactive bean = app.getBean(Reactive.class);
+            for (String name : List.of("billing:account", "billing:" + "x".repeat(500), SHARED_LOCK)) {
+                Mono<String> nested = bean.locked(name, bean.locked(name, Mono.just("done")));
+                assertEquals("done", nested.block(Apps.PATIENCE));
+            }
+        }
+    }
+
+    @Test
+    void aNewInstanceTakesOverAnUnfinishedTick() {
+        LocalTime due = LocalTime.now(ZoneOffset.UTC).minusHours(1);
+        String cron = "at=0 " + due.getMinute() + " " + due.getHour() + " * * *";
+        AtomicInteger runs = new AtomicInteger();
+        Work untilTheShutdown = new Work(() -> {
+            runs.incrementAndGet();
+            Apps.await("the shutdown", CurrentLock.get()::isStopRequested);
+            throw new CancellationException();
+        });
+        try (ConfigurableApplicationContext old =
+                Apps.start(parts(Daily.class, cron, untilTheShutdown).toArray())) {
+            Daily job = old.getBean(Daily.class);
+            var unused = CompletableFuture.runAsync(job::run, task -> new Thread(task).start());
+            Apps.await("the tick has begun", () -> runs.get() == 1);
+        }
+        try (ConfigurableApplicationContext next = Apps.start(
+                parts(Daily.class, cron, new Work(runs::incrementAndGet)).toArray())) {
+            AvailabilityChangeEvent.publish(next, ReadinessState.ACCEPTING_TRAFFIC);
+            Apps.await("the tick is taken over", () -> runs.get() == 2);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.sinkron.spring.reactive;
 
+import io.sinkron.common.Limits;
 import io.sinkron.lock.LockRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
@@ -35,13 +36,17 @@ record Scope(String owner, String id) {
         return PREFIX + COUNT.incrementAndGet();
     }
 
-    /** Returns the request for the turn of one call within this scope. */
+    /**
+     * Returns the request for the turn of one call within this scope. The rights of a limited client count a name with
+     * the suffix {@code #sinkron:} as the name before it, so that name is shortened only if it has to be.
+     */
     LockRequest turn(LockRequest request) {
         String name = request.lock();
-        if (name.codePointCount(0, name.length()) > MAX_NAME_CHARACTERS) {
+        String suffix = "#sinkron:" + id;
+        if ((name + suffix).getBytes(StandardCharsets.UTF_8).length > Limits.MAX_NAME_BYTES) {
             name = name.substring(0, name.offsetByCodePoints(0, MAX_NAME_CHARACTERS))
                     + UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
         }
-        return LockRequest.of(name + "#" + id, request.mode()).maxWait(request.maxWait());
+        return LockRequest.of(name + suffix, request.mode()).maxWait(request.maxWait());
     }
 }
