@@ -2,9 +2,9 @@ openapi: 3.1.0
 info:
   title: Sinkron HTTP API
   version: 2.0.0
-  summary: Locks, queues and a coherent cache over one consistent core.
+  summary: Distributed locks, message queues and a coherent cache.
   description: |
-    Any node answers any request; it forwards to the leader (locks), the ring owner (queues) or the line's home (cache) itself.
+    You can send any request to any node. The node forwards it to the member that is responsible for the lock, queue or key.
 
     - JSON in UTF-8, `snake_case`. Durations are integer milliseconds, `*_ms`. Session ids, owner names, message ids and receipts are opaque
       strings; tokens and versions are integers below 2^53.
@@ -19,7 +19,7 @@ info:
     - `Host` must be an IP address, `localhost` or one of the server's own names, and `Origin`, where there is one, the address that the request is
       sent to: web pages of other sites are refused with 403.
     - A waiting call ends when its client disconnects: what it waited for is cancelled, and what had just been granted or delivered is given
-      back. Over HTTP/1.0 a closed input is a disconnect. Over HTTP/1.1 closing only the sending half is none. The server then probes with an
+      back. Over HTTP/1.0 a closed input is a disconnect. Over HTTP/1.1 closing only the sending half is not. The server then probes with an
       interim answer of status 100, takes a reset in reply for a disconnect, and otherwise sends a grant 300 ms later. Over TLS,
       `close_notify` is always a disconnect. A reset after the answer has been read takes nothing back.
     - Data that was sent as `body_base64` or `value_base64`, or that isn't UTF-8, is returned under that name. A Java program sees such a
@@ -27,7 +27,7 @@ info:
     - Requests of one connection are handled one after the other, in order.
     - Every answer names the node that answered (`Sinkron-Node`) and the epoch of the view that it acts in (`Sinkron-Epoch`).
     - Any request with `at=n2` in its query is answered by the node `n2`, with what that node sees and has. It is 400 with `field` `at` if the
-      cluster has no such member or that has no HTTP API, and 503 if that node is away.
+      cluster has no such member or that has no HTTP API, and 503 if that node is unavailable.
       `GET /events` can't be relayed (400); `scope=cluster` has the events of all nodes.
   license:
     name: Apache-2.0
@@ -39,7 +39,7 @@ security:
   - token: []
 tags:
   - name: sessions
-    description: Who holds locks and deliveries. What a session has ends with it.
+    description: A session owns locks and deliveries, which are released when it ends.
   - name: locks
     description: Exclusive and shared locks with fencing tokens. Deadlocks are refused.
   - name: queues
@@ -92,7 +92,7 @@ paths:
         - $ref: '#/components/parameters/after'
         - name: limit
           in: query
-          description: At most so many sessions; a page ends earlier where it would be longer than about 4 MiB.
+          description: The maximum number of sessions; a page ends earlier where it would be longer than about 4 MiB.
           schema: {type: integer, minimum: 1, maximum: 10000, default: 10000}
         - $ref: '#/components/parameters/timeout'
       responses:
@@ -237,7 +237,7 @@ paths:
     get:
       tags: [locks]
       operationId: showLock
-      summary: One lock; a free one has empty lists. Linearizable, unless a stale view will do.
+      summary: One lock; a free one has empty lists. Linearizable, unless you ask for a stale view.
       parameters:
         - $ref: '#/components/parameters/stale'
       responses:
@@ -260,10 +260,10 @@ paths:
     delete:
       tags: [locks]
       operationId: forceRelease
-      summary: The administrator's release of every hold on a lock. Waiters stay and are granted.
+      summary: Releases every hold on a lock by force, so that its waiters can get it. Needs the role `admin`.
       responses:
         '200':
-          description: Whose holds were ended.
+          description: The owners that have lost the lock.
           content:
             application/json:
               schema:
@@ -361,7 +361,7 @@ paths:
     post:
       tags: [locks]
       operationId: releaseLock
-      summary: Gives one level of a hold back.
+      summary: Releases a lock once. A lock that was acquired several times must be released as often.
       requestBody:
         required: true
         content:
@@ -376,7 +376,7 @@ paths:
                 token: {$ref: '#/components/schemas/Token'}
       responses:
         '200':
-          description: One level is given back.
+          description: The hold count has decreased by one.
           content:
             application/json:
               schema:
@@ -412,7 +412,7 @@ paths:
     post:
       tags: [locks]
       operationId: acquireAllLocks
-      summary: Takes several locks in one step, waiting in all their queues at once if asked to.
+      summary: Takes several locks in one step, waiting in all their queues simultaneously if asked to.
       description: |
         None is held before all are. New holds have one token; a lock that the owner held before goes one level deeper and keeps its own.
         Each lock is released by itself.
@@ -484,7 +484,7 @@ paths:
       tags: [locks]
       operationId: upgradeLock
       summary: Makes a shared hold exclusive, waiting for other readers to leave if asked to.
-      description: A grant with a new, greater token, and only that one counts from then on. An exclusive hold stays as it is.
+      description: The upgraded hold gets a new, greater token, which replaces the old one. An exclusive hold stays as it is.
       requestBody:
         required: true
         content:
@@ -519,7 +519,7 @@ paths:
         '400': {$ref: '#/components/responses/BadRequest'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '409':
-          description: Not held by this owner with this token, or other readers stay, or another reader waits for the same.
+          description: The owner doesn't hold the lock with this token, other readers still hold it, or another reader is waiting to upgrade.
           content:
             application/problem+json:
               schema:
@@ -715,7 +715,7 @@ paths:
     get:
       tags: [queues]
       operationId: listQueues
-      summary: The numbers of all queues, in order of their names.
+      summary: The statistics of all queues, in order of their names.
       description: |
         The same at every node. Every queue whose creation was acknowledged before is there. What became due a moment ago may still count where it was;
         the numbers of a single queue are exact.
@@ -723,7 +723,7 @@ paths:
         - $ref: '#/components/parameters/after'
         - name: limit
           in: query
-          description: At most so many queues; a page of very long names ends earlier.
+          description: The maximum number of queues; a page of very long names ends earlier.
           schema: {type: integer, minimum: 1, maximum: 10000, default: 10000}
         - $ref: '#/components/parameters/timeout'
       responses:
@@ -788,7 +788,7 @@ paths:
                   minimum: 0
                   maximum: 1000000000000000
                   default: 0
-                  description: The most bytes of its messages, each with about 400 bytes of bookkeeping. Another value than 0 needs feature level 3.
+                  description: The maximum total size of the messages, counting about 400 bytes of overhead for each. A value other than 0 needs feature level 3.
                 retention_ms: {type: integer, format: int64, minimum: 0, maximum: 2592000000, default: 0}
                 dedup_window_ms:
                   type: integer
@@ -796,7 +796,7 @@ paths:
                   minimum: 1000
                   maximum: 2592000000
                   default: 86400000
-                  description: How long a `dedup_id` is remembered, also those that are there. Another value than the default needs feature level 2.
+                  description: How long a `dedup_id` is remembered; a change applies to existing ids too. A value other than the default needs feature level 2.
       responses:
         '200':
           description: The settings.
@@ -836,7 +836,7 @@ paths:
     delete:
       tags: [queues]
       operationId: dropQueue
-      summary: Removes a queue with all that it knows.
+      summary: Removes a queue with its messages and settings.
       description: Refused with 400 while redriven messages wait in the queue. The problem's `detail` names their target.
       responses:
         '204': {description: The queue is gone.}
@@ -860,7 +860,7 @@ paths:
     post:
       tags: [queues]
       operationId: enqueue
-      summary: Stores messages, all or none, creating the queue if need be.
+      summary: Stores messages, all or none, creating the queue if necessary.
       requestBody:
         required: true
         content:
@@ -936,10 +936,10 @@ paths:
                 wait_ms: {type: integer, minimum: 0, maximum: 30000, default: 0}
                 visibility_timeout_ms:
                   allOf: [{$ref: '#/components/schemas/VisibilityTimeout'}]
-                  description: For these deliveries; otherwise the queue's own.
+                  description: The visibility timeout of these deliveries. The default is the queue's setting.
                 session:
                   allOf: [{$ref: '#/components/schemas/Name'}]
-                  description: The end of this session returns the deliveries at once.
+                  description: If this session ends, the messages return to the queue immediately.
       responses:
         '200':
           description: The deliveries, perhaps none.
@@ -974,7 +974,7 @@ paths:
     post:
       tags: [queues]
       operationId: ack
-      summary: Removes delivered messages for good.
+      summary: Acknowledges delivered messages, which removes them.
       requestBody:
         required: true
         content:
@@ -993,7 +993,7 @@ paths:
                     delivered only once and no later one has been given back or lost since.
       responses:
         '200':
-          description: Which were removed; the others are stale, that is delivered anew since, or gone.
+          description: The receipts that were acknowledged. The others are stale, because their messages were delivered again or are gone.
           content:
             application/json:
               schema:
@@ -1023,7 +1023,7 @@ paths:
     post:
       tags: [queues]
       operationId: nack
-      summary: Gives deliveries back, after a delay, or as dead letters.
+      summary: Reports failed deliveries, which are retried, optionally after a delay, or become dead letters.
       requestBody:
         required: true
         content:
@@ -1075,7 +1075,7 @@ paths:
     post:
       tags: [queues]
       operationId: postpone
-      summary: Gives deliveries back until a later time, without a failure.
+      summary: Returns messages to the queue for a later delivery, without counting a failure.
       description: >-
         The messages count neither as delivered nor as failed. They keep their places in their groups, and still expire.
         Needs feature level 3.
@@ -1122,7 +1122,7 @@ paths:
     post:
       tags: [queues]
       operationId: extend
-      summary: Lets deliveries stay invisible for so long from now.
+      summary: Sets a new visibility timeout for deliveries, counted from now.
       requestBody:
         required: true
         content:
@@ -1174,11 +1174,11 @@ paths:
           schema: {enum: [ready, delayed, in_flight], default: ready}
         - name: after
           in: query
-          description: What the page before named as `next`.
+          description: The value of `next` in the previous page.
           schema: {type: string, default: ''}
         - name: limit
           in: query
-          description: At most so many messages; a page ends earlier where it would be longer than 1 MiB.
+          description: The maximum number of messages; a page ends earlier where it would be longer than 1 MiB.
           schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
       responses:
         '200':
@@ -1247,7 +1247,7 @@ paths:
     delete:
       tags: [queues]
       operationId: cancelMessage
-      summary: Removes one message that is with no consumer, such as a reminder that is no longer needed.
+      summary: Removes one ready or delayed message, such as a reminder that is no longer needed.
       responses:
         '200':
           description: |
@@ -1280,7 +1280,7 @@ paths:
     post:
       tags: [queues]
       operationId: rescheduleMessage
-      summary: Gives one message that is with no consumer another time.
+      summary: Changes when a ready or delayed message is delivered.
       requestBody:
         required: true
         content:
@@ -1328,7 +1328,7 @@ paths:
     post:
       tags: [queues]
       operationId: pause
-      summary: Stops deliveries, and nothing else.
+      summary: Stops deliveries. The queue still accepts messages.
       requestBody: {$ref: '#/components/requestBodies/Empty'}
       responses:
         '200': {$ref: '#/components/responses/QueueStats'}
@@ -1376,7 +1376,7 @@ paths:
     post:
       tags: [queues]
       operationId: redrive
-      summary: Moves messages to another queue, which is made if need be; answers this queue's numbers.
+      summary: Moves messages to another queue, which is created if necessary, and returns this queue's statistics.
       requestBody:
         required: true
         content:
@@ -1415,7 +1415,7 @@ paths:
     get:
       tags: [cache]
       operationId: listLines
-      summary: This node's lines, in order of the keys' bytes, and its counters.
+      summary: This node's cached copies (lines), in order of the keys' bytes, and its counters.
       parameters:
         - $ref: '#/components/parameters/after'
         - $ref: '#/components/parameters/limit'
@@ -1615,7 +1615,7 @@ paths:
     get:
       tags: [cache]
       operationId: showStates
-      summary: The state of a key's copy at every node; no atomic snapshot.
+      summary: The state of a key's copy at every node. This is not an atomic snapshot.
       parameters:
         - $ref: '#/components/parameters/key'
         - $ref: '#/components/parameters/timeout'
@@ -1890,7 +1890,7 @@ paths:
     post:
       tags: [cluster]
       operationId: addMember
-      summary: Adds a node to the cluster, or makes a learner vote and a voter not. Asking again for what is so already does nothing.
+      summary: Adds a node to the cluster, or turns a learner into a voter or a voter into a learner. Repeating the request has no effect.
       description: |
         The node has been started to join. Answered once it belongs to the cluster as wanted, as the node asked knows; a new voter catches up
         with the log before it votes. A change goes on by itself once it has begun: after 504 look at `GET /cluster`, or ask again.
@@ -1910,7 +1910,7 @@ paths:
                 http:
                   type: string
                   maxLength: 512
-                  description: Where its HTTP API listens, may be empty; what the node says of itself once it is live is shown.
+                  description: The address of its HTTP API; may be empty. Once the node is live, the address that it reports is shown instead.
                 voter: {type: boolean, default: true}
       responses:
         '200': {$ref: '#/components/responses/Members'}
@@ -1931,7 +1931,7 @@ paths:
     delete:
       tags: [cluster]
       operationId: removeMember
-      summary: Removes a node from the cluster. It leaves the view first, so that its queues and cache lines go over to others.
+      summary: Removes a node from the cluster. Its queues and cache entries move to other members first.
       description: |
         A node that is still waited for (added, but never heard of) may be removed while its addition isn't finished.
       parameters:
@@ -1963,7 +1963,7 @@ paths:
     post:
       tags: [cluster]
       operationId: transferLeadership
-      summary: Hands the leadership over; answered once the new leader leads.
+      summary: Transfers the leadership, and answers once the new leader is elected.
       parameters:
         - $ref: '#/components/parameters/timeout'
       requestBody:
@@ -2091,7 +2091,7 @@ paths:
     put:
       tags: [cluster]
       operationId: changeSetting
-      summary: Changes a setting for all nodes at once; the bounds of the lock table can be changed, the others are fixed at the founding.
+      summary: Changes a setting for all nodes. Only the limits of the lock table can be changed; the others are fixed when the cluster is created.
       parameters:
         - name: name
           in: path
@@ -2229,7 +2229,7 @@ paths:
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '500': {$ref: '#/components/responses/Internal'}
         '503':
-          description: It can't, for these reasons.
+          description: The node is not ready, for these reasons.
           headers:
             Retry-After: {$ref: '#/components/headers/RetryAfter'}
           content:
@@ -2239,7 +2239,7 @@ paths:
     get:
       tags: [cluster]
       operationId: listFindings
-      summary: What is wrong, or is about to be. The status is 200 however bad that is.
+      summary: Current and impending problems. The status is 200 regardless of their severity.
       parameters:
         - name: scope
           in: query
@@ -2312,7 +2312,7 @@ paths:
     get:
       tags: [cluster]
       operationId: readEvents
-      summary: What happens, as server-sent events; the answer ends with the connection.
+      summary: A stream of server-sent events, which lasts until the connection is closed.
       description: |
         `event` is one of `leader`, `view`, `lock`, `queue`, `cache`, `member`; `data` is one JSON object with `at_ms`, `node` and what the event is about (`lock`, `queue`, `key`, …);
         `what` says what has happened. The first two events have `initial: true` and say who leads and who is live. Then come the events of the last 15 minutes, but those of
@@ -2388,7 +2388,7 @@ components:
       type: http
       scheme: bearer
       description: |
-        A token of the file that the server was started with; without such a file nothing is needed. Each role includes the ones before it:
+        A token from the server's token file. A server without such a file needs none. Each role includes the ones before it:
 
         - `monitor`: every GET but those named below. It sees no message, and no key or value of a cache. Names of locks and findings may contain keys.
         - `read`: also `GET` of `/queues/{queue}/messages`, `/cache`, `/cache/{key}`, `/cache-states/{key}` and `/caches/{cache}/entries/{key}`, and the `cache` events.
@@ -2396,6 +2396,16 @@ components:
         - `admin`: also force release, deleting ticks and entries of named caches, members, leadership, upgrades, settings and `GET /cluster/backup`.
 
         Only the token that opened a session can use it, or an `admin`.
+
+        A `read` or `write` token may also have rights, which limit it to the names of one service. `service/billing` allows the names that
+        begin with `billing:`, `use/NAME` one more name or prefix, and `send/QUEUE` sending to a queue. Such a token may call:
+
+        - `GET` of `/cluster`, `/queues`, `/caches` and `/openapi.yaml`, `POST /sessions`, and the routes of its own sessions.
+        - `/locks/{name}…`, `/queues/{queue}…`, `/cache/{key}`, `/cache-states/{key}` and `GET /caches/{cache}…` with names that it may use,
+          except the routes that need `admin`. In `acquire-all` it must be allowed to use every lock.
+        - `enqueue` and `GET /queues/{queue}` with `send`. The queue in `dead_letter`, and the `to` of a redrive, need at least `send`.
+
+        Any other request gets 403, with a `detail` that names the service and the missing right.
   headers:
     ETag:
       description: The key's version, in quotes.
@@ -2470,12 +2480,12 @@ components:
     stale:
       name: stale
       in: query
-      description: Whether this node's own copy will do, which may lag behind.
+      description: Whether to read this node's own copy, which may be out of date.
       schema: {type: boolean, default: false}
     after:
       name: after
       in: query
-      description: List what comes behind this name.
+      description: Lists the entries that come after this name.
       schema: {type: string, default: ''}
     limit:
       name: limit
@@ -2558,7 +2568,7 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
     Forbidden:
-      description: The request comes from a web page of another site, its `Host` is not a name of this server, or its token doesn't allow it.
+      description: The request comes from a web page of another site, its `Host` is not a name of this server, or its token lacks the role or the right. The problem's `detail` says which.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/ForbiddenProblem'}
@@ -2573,7 +2583,7 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/NoSuchQueueProblem'}
     SessionExpired:
-      description: The session is unknown or over.
+      description: The session is unknown or has ended.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/SessionExpiredProblem'}
@@ -2593,14 +2603,14 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/IdempotencyMismatchProblem'}
     Unavailable:
-      description: No leader, no quorum, a store away, or an owner moving, until the deadline. Nothing happened.
+      description: Until the deadline there was no leader or quorum, a store was unavailable, or the data was moving to another member. The request had no effect.
       headers:
         Retry-After: {$ref: '#/components/headers/RetryAfter'}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/UnavailableProblem'}
     OutcomeUnknown:
-      description: Accepted, then not known to have happened. Retry with the same idempotency key.
+      description: The request was accepted, but it is unknown whether it took effect. Retry with the same idempotency key.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/OutcomeUnknownProblem'}
@@ -2631,7 +2641,7 @@ components:
           items: {type: string}
     Members:
       type: array
-      description: As the node asked knows to be committed; empty at a node that joins and hasn't heard of any.
+      description: The committed members as this node knows them; empty at a joining node that doesn't know them yet.
       items:
         type: object
         additionalProperties: true
@@ -2661,12 +2671,12 @@ components:
       minLength: 1
       maxLength: 128
       default: default
-      description: Who holds, inside a session; 1 to 128 bytes.
+      description: Identifies the holder within a session; 1 to 128 bytes.
     Label:
       type: string
       minLength: 1
       maxLength: 128
-      description: For people; 1 to 128 bytes.
+      description: A description for people; 1 to 128 bytes.
     Mode: {enum: [exclusive, shared]}
     Token: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
     Version: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
@@ -2760,7 +2770,7 @@ components:
           type: integer
           format: int64
           minimum: 1
-          description: For how long nobody gets the lock after its last hold, because that asked for a least time. Missing otherwise.
+          description: How long the lock stays unavailable because its last holder asked for a minimum hold time. Missing otherwise.
         waiters:
           type: array
           items:
@@ -2825,7 +2835,7 @@ components:
           type: integer
           format: int64
           minimum: 0
-          description: How many of the delayed ones wait for another queue, dead letters whose queue is full above all.
+          description: How many of the delayed messages are waiting to move to another queue, usually dead letters whose queue is full.
         in_flight: {type: integer, format: int64, minimum: 0}
         dead: {type: integer, format: int64, minimum: 0, description: 'How many died since the queue was made: moved, about to move, or dropped.'}
         enqueued:
