@@ -48,7 +48,7 @@ final class QueueConfigurer {
         String at = "queues." + queue;
         Property.set(at, new QueueConfigurer(at, set).settings, settings -> {
             // While the cluster is unavailable, the member's refusal would come only after the start.
-            node.rights()
+            Rights.ifAny(node.rights())
                     .flatMap(rights ->
                             rights.denyUse(queue).or(() -> settings.deadLetter().flatMap(rights::denySend)))
                     .ifPresent(reason -> {

@@ -128,11 +128,10 @@ public final class ServerNode implements AutoCloseable {
                 .transport(transport.apply(
                         config.security().tls().map(NettyTransport::create).orElseGet(NettyTransport::create)))
                 .start();
-        if (client.rights().isPresent()) {
+        if (!client.rights().isEmpty()) {
             client.close();
-            throw new IOException("--tls-cert: the certificate is limited to the service '"
-                    + client.rights().get().service()
-                    + "', and a server needs one for all names; give the rights to its tokens instead");
+            throw new IOException("--tls-cert: the certificate is limited to the rights " + client.rights()
+                    + ", and a server needs one for all names; give the rights to its tokens instead");
         }
         return client;
     }

@@ -114,7 +114,9 @@ class SecurityGuideTest {
     @Test
     void aServerThatRunsAsAClientNeedsAnUnlimitedCertificate() throws Exception {
         String command = SINKRON + "server --servers 127.0.0.1:7401 --http 127.0.0.1:0 --tls-ca ca.crt";
-        assertFails(command + " --tls-cert billing.crt --tls-key billing.key", "limited to the service 'billing'");
+        assertFails(
+                command + " --tls-cert billing.crt --tls-key billing.key",
+                "limited to the rights [send/orders, service/billing]");
         try (Program unlimited =
                 Program.startCommand(shell(command + " --tls-cert client.crt --tls-key client.key"), ENVIRONMENT)) {
             unlimited.awaitLine(line -> line.startsWith("ready"), PATIENCE);

@@ -31,6 +31,7 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
@@ -124,6 +125,8 @@ class LimitedClientTest {
 
     @Test
     void locksQueuesAndCachesWorkWithItsOwnNames() throws Exception {
+        assertEquals(Set.of(RIGHTS), Set.copyOf(billing.rights()));
+        assertEquals(List.of(), member.rights());
         billing.locks().lockAll(List.of("billing:a", "stock/7"), PATIENCE).close();
         billing.queue("orders", Codec.utf8()).sendLatest("key", "order", Duration.ZERO);
         assertEquals(1, billing.queue("orders", Codec.utf8()).stats().ready());
