@@ -26,11 +26,11 @@ import org.springframework.messaging.handler.annotation.Headers;
  * message is acknowledged when the method returns, after its transaction. If it throws, the message comes again.
  * A {@link PostponeException} puts it off without a failure.
  *
- * <p>The method may also return a {@code CompletableFuture}, a {@code Mono}, a {@code Flux} or a Kotlin {@code Flow}, or
- * be a suspending function. The handler's thread then waits for the result, and the message is acknowledged when that
- * has completed. Values are dropped, and an error counts as a thrown exception. The {@link #handlerTimeout} and the
- * {@link #closeTimeout} cancel the result. Kotlin needs kotlinx-coroutines-reactor and kotlin-reflect. A method with
- * {@code @Async} or another result fails the application's start.
+ * <p>The method may also return a {@code CompletableFuture}, a {@code Mono}, a {@code Flux} or a Kotlin {@code Flow},
+ * or be a suspending function. The handler's thread then waits for the result, and the message is acknowledged when
+ * that has completed. Values are dropped, and an error counts as a thrown exception. The {@link #handlerTimeout} and
+ * the {@link #closeTimeout} cancel the result. Kotlin needs kotlinx-coroutines-reactor and kotlin-reflect. A method
+ * with {@code @Async} or another result fails the application's start.
  *
  * <p>Spring's {@code Message<Order>} may stand for the value, and a {@code MessageHeaders} parameter gets all headers.
  * In both, Spring sets {@code id} and {@code timestamp} anew for each delivery; {@link Header} reads a sender's headers

@@ -29,12 +29,12 @@ import org.springframework.scheduling.annotation.Scheduled;
  * {@code sinkron.job}. A failed attempt, or a tick that is given up, is the finding {@code job-failed} at that instance
  * for 15 minutes, or until a run succeeds there.
  *
- * <p>The method may return a {@code Mono}, a {@code Flux} or a Kotlin {@code Flow}, or be a suspending function without a
- * result. Each subscription is then a call, which waits for the lock and for the result on a thread of its own. Values
- * are dropped. While an instance has a call in progress, its further calls of that job are skipped. A cancel counts as
- * an interrupt. At the shutdown Spring cancels a reactive {@code cron} or {@code fixedRate} job without waiting for it,
- * so only {@link #untilDone} gets its tick finished. The lock is in {@link ReactiveCurrentLock},
- * and transactions within the job keep and check it as they do for {@link WithLock}.
+ * <p>The method may return a {@code Mono}, a {@code Flux} or a Kotlin {@code Flow}, or be a suspending function without
+ * a result. Each subscription is then a call, which waits for the lock and for the result on a thread of its own.
+ * Values are dropped. While an instance has a call in progress, its further calls of that job are skipped. A cancel
+ * counts as an interrupt. At the shutdown Spring cancels a reactive {@code cron} or {@code fixedRate} job without
+ * waiting for it, so only {@link #untilDone} gets its tick finished. The lock is in {@link ReactiveCurrentLock}, and
+ * transactions within the job keep and check it as they do for {@link WithLock}.
  *
  * @see LockOperations#runOnce(String, long, Consumer)
  * @see CurrentLock

@@ -19,8 +19,8 @@ import org.springframework.integration.support.locks.LockRegistry;
  *
  * <p>With Spring Integration 7 each lock is a {@code DistributedLock}, so a bean may inject this registry as a
  * {@code LockRegistry<DistributedLock>}. The time to live in {@code lock(ttl)} and {@code tryLock(waitTime, ttl)} is
- * {@link io.sinkron.lock.LockRequest#holdAtMost}, which is at most 30 days. If a thread holds a lock both with and without
- * a time to live, {@code unlock()} first ends the holds that have one.
+ * {@link io.sinkron.lock.LockRequest#holdAtMost}, which is at most 30 days. If a thread holds a lock both with and
+ * without a time to live, {@code unlock()} first ends the holds that have one.
  *
  * <p>Unlike Spring Integration's own registries, this one doesn't hash its keys. The prefix and the key's text together
  * must have 1 to 512 bytes of UTF-8. An empty or a longer name fails with {@link io.sinkron.BadRequestException}.

@@ -170,7 +170,9 @@ final class UnfinishedTicks implements SchedulingConfigurer {
         };
     }
 
-    /** Like Spring, this doesn't occupy the scheduler while a reactive job runs, and cancels the job at the shutdown. */
+    /**
+     * Like Spring, this doesn't occupy the scheduler while a reactive job runs, and cancels the job at the shutdown.
+     */
     private synchronized void subscribe(Job job, Method method) {
         if (isClosed) {
             return;

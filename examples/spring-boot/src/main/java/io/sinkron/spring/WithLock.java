@@ -32,20 +32,20 @@ import org.jspecify.annotations.NullMarked;
  *
  * <h2>Reactive and suspending methods</h2>
  *
- * A method may return a {@code Mono}, a {@code Flux} or a Kotlin {@code Flow}, or be a suspending function. Kotlin needs
- * kotlinx-coroutines-reactor and kotlin-reflect. Other asynchronous results fail the application's start.
+ * A method may return a {@code Mono}, a {@code Flux} or a Kotlin {@code Flow}, or be a suspending function. Kotlin
+ * needs kotlinx-coroutines-reactor and kotlin-reflect. Other asynchronous results fail the application's start.
  *
  * <ul>
  * <li>Each subscription acquires the lock as a new owner, without blocking a thread, and then calls the method. The
  *     method's body usually runs on the executor of the node's callbacks, or on its caller's coroutine dispatcher.
- * <li>Completion, error and cancel release the lock, and a cancel also ends a wait. The subscriber sees the completion or
- *     the error after the release, or after two seconds if the cluster doesn't answer.
+ * <li>Completion, error and cancel release the lock, and a cancel also ends a wait. The subscriber sees the completion
+ *     or the error after the release, or after two seconds if the cluster doesn't answer.
  * <li>A call is re-entrant within a reactive method of the same lock, and within a reactive transaction. Concurrent
  *     calls there take turns through a second lock, whose name begins like the first and ends with {@code #} and an id.
  * <li>The lock is held until the caller's transaction and each {@code @Transactional} one within the method have ended,
  *     even after a cancel. If it is lost, they roll back. Until a commit, each value and the completion check the lock.
- * <li>The starter doesn't see a {@code TransactionalOperator} within the method. Its transaction neither keeps nor checks
- *     the lock. A step that ignores a cancel also continues without the lock.
+ * <li>The starter doesn't see a {@code TransactionalOperator} within the method. Its transaction neither keeps nor
+ *     checks the lock. A step that ignores a cancel also continues without the lock.
  * <li>Blocking and reactive methods are different owners, so one waits for the other even if it is called within it.
  *     Calls for different locks are different owners too, except within one transaction. A deadlock between them
  *     therefore ends with {@link LockTimeoutException} after {@link #maxWait}.

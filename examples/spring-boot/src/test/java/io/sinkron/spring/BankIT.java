@@ -77,15 +77,23 @@ class BankIT {
         client.awaitReady(Apps.PATIENCE);
     }
 
+    private static String classPath(int instance) throws IOException {
+        Path built = Path.of("target", instance == 1 ? "boot4" : "boot3", "bank", "target");
+        return built.resolve("classes") + File.pathSeparator + Files.readString(built.resolve("classpath.txt"));
+    }
+
+    private static String r2dbcUrl() {
+        return database.url().replaceFirst("jdbc(.*)\\?.*", "r2dbc$1");
+    }
+
     private static void startInstance(int number) throws IOException {
-        Path built = Path.of("target", number == 1 ? "boot4" : "boot3", "bank", "target");
         INSTANCES[number] = Child.java(
                 "-cp",
-                built.resolve("classes") + File.pathSeparator + Files.readString(built.resolve("classpath.txt")),
+                classPath(number),
                 "bank.Bank",
                 "--server.address=127.0.0.1",
                 "--server.port=" + PORTS.get(number),
-                "--spring.r2dbc.url=" + database.url().replaceFirst("jdbc(.*)\\?.*", "r2dbc$1"),
+                "--spring.r2dbc.url=" + r2dbcUrl(),
                 "--spring.r2dbc.username=test",
                 "--sinkron.node=n" + number,
                 "--sinkron.members=n0=%s,n1=%s,n2=%s".formatted(ADDRESSES.toArray()),
@@ -155,6 +163,21 @@ class BankIT {
                 "200 [70 under account/ann%d, -20 under account/ann%d]".formatted(instance, instance),
                 post(instance, account + "/history"));
         assertTrue(INSTANCES[instance].toString().contains("(v" + (3 + instance) + "."));
+    }
+
+    @Test
+    void withoutTheBridgeToReactorASuspendingFunctionFailsTheStart() throws Exception {
+        String path = classPath(0).replace("kotlinx-coroutines-reactor", "absent");
+        try (Child app = Child.java(
+                "-cp",
+                path,
+                "bank.Bank",
+                "--spring.main.web-application-type=none",
+                "--spring.r2dbc.url=" + r2dbcUrl(),
+                "--spring.r2dbc.username=test")) {
+            assertEquals(1, app.exitStatus(), app::toString);
+            assertTrue(app.toString().contains("suspending functions need kotlinx-coroutines-reactor"), app::toString);
+        }
     }
 
     @Test

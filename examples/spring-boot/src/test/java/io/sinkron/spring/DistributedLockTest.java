@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.util.ClassUtils;
 
-/** The registry's locks as Spring Integration 7 sees them. Version 6 has no type for their methods with a time to live. */
+/**
+ * The registry's locks as Spring Integration 7 sees them. Version 6 has no type for their methods with a time to live.
+ */
 class DistributedLockTest {
     private static final String TYPE = "org.springframework.integration.support.locks.DistributedLock";
     private static final Duration HOUR = Duration.ofHours(1);

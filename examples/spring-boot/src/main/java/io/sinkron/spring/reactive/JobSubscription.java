@@ -13,7 +13,8 @@ import reactor.core.publisher.FluxSink;
 
 /**
  * One subscription to the result of a {@code RunOnce} method. The rules of a job are blocking code, so the subscription
- * runs them on a thread of its own, which a cancel interrupts. That thread waits for the method's result in each attempt.
+ * runs them on a thread of its own, which a cancel interrupts. That thread waits for the method's result in each
+ * attempt.
  */
 @NullMarked
 public final class JobSubscription {

@@ -22,7 +22,9 @@ import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Connects a {@link ReactiveTransaction} to Spring's reactive transactions. Does nothing without spring-tx or Reactor. */
+/**
+ * Connects a {@link ReactiveTransaction} to Spring's reactive transactions. Does nothing without spring-tx or Reactor.
+ */
 @NullMarked
 public final class ReactiveTransactions {
     private static final boolean ARE_PRESENT = Transactions.ARE_PRESENT

@@ -1,6 +1,6 @@
 /**
- * Runs the annotated methods that return a {@code Mono}, a {@code Flux} or a {@code Flow}, or that suspend. This package
- * is internal, and any class here may change in any release.
+ * Runs the annotated methods that return a {@code Mono}, a {@code Flux} or a {@code Flow}, or that suspend. This
+ * package is internal, and any class here may change in any release.
  *
  * <p>Reactor, Kotlin and spring-tx are optional. {@link io.sinkron.spring.reactive.ResultKind} needs none of them, and
  * the other classes are loaded only for a method that it calls reactive. No class uses Kotlin, because Spring turns a
