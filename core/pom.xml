@@ -86,7 +86,8 @@
                 <include>io/sinkron/LeftThreads.class</include>
                 <include>io/sinkron/Manual*.class</include>
                 <include>io/sinkron/NodeTuning*.class</include>
-                <include>io/sinkron/Postgres.class</include>
+                <include>io/sinkron/Postgres*.class</include>
+                <include>io/sinkron/TestAuthority*.class</include>
                 <include>io/sinkron/formats/Fuzzer*.class</include>
                 <include>io/sinkron/formats/JazzerTarget.class</include>
                 <include>io/sinkron/formats/Samples*.class</include>
