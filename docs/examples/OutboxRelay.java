@@ -148,11 +148,8 @@ public final class OutboxRelay {
             }
             return;
         }
-        // The id finds the row, and the key spares a newer row with that id after a restore or a failover.
-        try (PreparedStatement delete =
-                connection.prepareStatement("DELETE FROM outbox WHERE id = ? AND message_key = ?::uuid")) {
+        try (PreparedStatement delete = connection.prepareStatement("DELETE FROM outbox WHERE id = ?")) {
             delete.setLong(1, row.id());
-            delete.setString(2, row.key());
             delete.executeUpdate();
         }
     }

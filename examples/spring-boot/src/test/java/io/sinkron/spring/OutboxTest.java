@@ -183,7 +183,7 @@ class OutboxTest {
     @Test
     void ordersAreTakenWhileNoSendReturns() throws Exception {
         try (Child shop = shop(Story.RUSH)) {
-            shop.await("running");
+            Apps.await("all orders are taken", () -> !shop.said("running").isEmpty());
             awaitEmptyRegistry(shop);
         }
         assertEquals(RUSH, received().size());
