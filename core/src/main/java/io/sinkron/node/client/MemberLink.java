@@ -350,7 +350,8 @@ final class MemberLink {
         outputs.publish(new NodeEvent.Disconnected(status.member(), reason));
         readyUntilNanos = earlier(readyUntilNanos, isInOrder ? now + MOVE_NANOS : now);
         search.greet(now);
-        if (search.hasAttempts()) {
+        // An attempt that hasn't opened may hang for long, as at a member's own address behind a balancer.
+        if (search.hasOpenAttempt()) {
             search.begin(stagger(now), now);
         } else {
             search.begin(isInOrder || now - connectedNanos >= SHORT_NANOS ? 0 : SHORT_NANOS, now);

@@ -299,6 +299,10 @@ final class MemberSearch {
         return !attempts.isEmpty();
     }
 
+    boolean hasOpenAttempt() {
+        return attempts.values().stream().anyMatch(attempt -> attempt.stage != Stage.OPENING);
+    }
+
     /** Returns when {@link #search} or {@link #tick} is next needed. */
     long deadline(boolean isSearching, long far) {
         long first = isSearching && nextNanos - far < 0 ? nextNanos : far;

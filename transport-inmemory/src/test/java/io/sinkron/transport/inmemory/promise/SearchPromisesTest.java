@@ -81,6 +81,19 @@ class SearchPromisesTest {
         return cluster.now().minus(began);
     }
 
+    /** A connected client tries now and then to reach its preferred member directly. Here that attempt hangs. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aHangingAttemptAtAMembersOwnAddressDelaysNoSearch(int firstTurn) {
+        turn = firstTurn;
+        int client = clientBehindTheBalancer();
+        for (int seconds : List.of(1, 10)) {
+            cluster.pass(Duration.ofSeconds(seconds));
+            connections.reset(cluster.host(client).id(), true);
+            assertBetween(Duration.ZERO, Duration.ofMillis(200), search(client));
+        }
+    }
+
     @Test
     void aClientReturnsToItsBalancerAtOnce() {
         int client = clientBehindTheBalancer();
