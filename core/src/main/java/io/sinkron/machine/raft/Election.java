@@ -243,9 +243,12 @@ final class Election {
         return disks;
     }
 
-    /** Returns the nodes that were started with other founders, according to the last round of pre-votes. */
+    /**
+     * Returns the nodes that were started with other founders, according to the last round of pre-votes. Once there is
+     * a leader, no further round corrects that list, so it no longer counts.
+     */
     Set<NodeId> disagreeing() {
-        return founding.disagreeing();
+        return state.leader().isPresent() ? Set.of() : founding.disagreeing();
     }
 
     /** Whether this node must not vote for this candidate now, in any term. */

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -154,7 +155,7 @@ class FindingPromisesTest {
         odd.disk().wipe();
         odd.reconfigure(withFounders(odd.options(), "n1", "n2", "n3"));
         odd.start();
-        awaitExactly(1);
+        IntStream.range(0, 3).forEach(this::awaitExactly);
     }
 
     @Test
