@@ -62,6 +62,11 @@ class ClientPromisesTest {
         cluster.close();
     }
 
+    /** A new client may move to another member, and drops its copies when it does. */
+    private void awaitPreferredMember() {
+        cluster.pass(Duration.ofSeconds(2));
+    }
+
     private void lose(int node, Loss loss) {
         switch (loss) {
             case STOPS -> cluster.host(node).stop(Duration.ofSeconds(5).toNanos(), report -> {});
@@ -246,6 +251,7 @@ class ClientPromisesTest {
 
     @Test
     void aHitNeedsNoNetwork() {
+        awaitPreferredMember();
         cluster.call(0, () -> stock(0).put("apples", 7L));
         cluster.call(client, () -> stock(client).get("apples"));
         cluster.isolate(client);
@@ -278,6 +284,7 @@ class ClientPromisesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void theMemberOfAClientThatIsCutOffWritesOnlyAfterItsLease(boolean seesTheConnectionEnd) {
+        awaitPreferredMember();
         int member = cluster.memberOf(client);
         cluster.call(member, () -> stock(member).put("apples", 7L));
         cluster.call(client, () -> stock(client).get("apples"));

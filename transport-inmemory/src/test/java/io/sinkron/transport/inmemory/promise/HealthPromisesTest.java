@@ -276,6 +276,9 @@ class HealthPromisesTest {
         three.close();
         three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(level));
         int client = three.addClient();
+        // Below level 4, only the leader hears from all members.
+        three.run(2, () -> cluster(2).transferLeadership(name(2)));
+        pass(1);
         three.machine(0).crash(true);
         three.machine(1).crash(true);
         pass(6);
@@ -294,7 +297,9 @@ class HealthPromisesTest {
         int left = (three.leader() + (isLeader ? 0 : 1)) % 3;
         List<Integer> others = Stream.of(0, 1, 2).filter(node -> node != left).toList();
         others.forEach(node -> three.machine(node).crash(true));
-        three.until(() -> !adviceWithoutLease(left).isEmpty());
+        // A follower's lease may expire a moment before it gives up on its leader.
+        three.until(() -> !adviceWithoutLease(left).isEmpty()
+                && !messages(left, FindingCode.NO_LEADER).isEmpty());
         assertTrue(adviceWithoutLease(left).contains("a majority of the members"), adviceWithoutLease(left));
         pass(5);
         List<String> missing = others.stream().map(this::name).toList();

@@ -17,6 +17,7 @@ import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -83,6 +84,10 @@ class ListenerPromisesTest {
         }
         int member = followerBeside(-1);
         int writer = followerBeside(member);
+        // The client must not move to a member that it prefers.
+        for (int other : List.of(writer, three.leader())) {
+            three.network().connections().route(three.host(other).id().value(), Optional::empty);
+        }
         listen(isClient ? three.addClient(List.of(three.host(member).id().value())) : member);
         CoherentCache<String, String> pages = open(writer);
         three.pass(SETTLING);
