@@ -12,13 +12,13 @@
 
   <artifactId>sinkron-benchmarks</artifactId>
   <name>Sinkron benchmarks</name>
-  <description>JMH benchmarks.</description>
+  <description>JMH benchmarks, comparisons with other systems, and the count of network hops.</description>
 
   <properties>
     <!-- A program, not a library. -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <skipPublishing>true</skipPublishing>
-    <maven.test.skip>true</maven.test.skip>
+    <spring.version>6.2.19</spring.version>
     <!-- Some annotations (those of JMH on plain state classes) are claimed by no processor. -->
     <javac.lint>all,-processing</javac.lint>
   </properties>
@@ -45,6 +45,38 @@
       <groupId>com.bucket4j</groupId>
       <artifactId>bucket4j_jdk17-lettuce</artifactId>
       <version>${bucket4j.version}</version>
+    </dependency>
+    <!-- The simulator counts hops, including those of the starter's annotations. -->
+    <dependency>
+      <groupId>io.sinkron</groupId>
+      <artifactId>sinkron-transport-inmemory</artifactId>
+    </dependency>
+    <!-- Without Spring Boot's starters, whose logging and JSON differ from the other peers' releases. -->
+    <dependency>
+      <groupId>io.sinkron</groupId>
+      <artifactId>sinkron-spring-boot-starter</artifactId>
+      <version>${project.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-tx</artifactId>
+      <version>${spring.version}</version>
+    </dependency>
+    <!-- For the starter's shared values. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-context</artifactId>
+      <version>${spring.version}</version>
     </dependency>
     <!-- For its HTTP connection alone. -->
     <dependency>
@@ -74,6 +106,11 @@
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 
@@ -156,7 +193,6 @@
         <javac.lint>all,-processing,-classfile</javac.lint>
         <boot.version>3.5.16</boot.version>
         <grpc.version>1.85.1</grpc.version>
-        <spring.version>6.2.19</spring.version>
       </properties>
       <dependencyManagement>
         <dependencies>
@@ -235,18 +271,6 @@
           <version>${infinispan.version}</version>
           <scope>provided</scope>
         </dependency>
-        <!-- Without Spring Boot's starters, whose logging and JSON differ from the other peers' releases. -->
-        <dependency>
-          <groupId>io.sinkron</groupId>
-          <artifactId>sinkron-spring-boot-starter</artifactId>
-          <version>${project.version}</version>
-          <exclusions>
-            <exclusion>
-              <groupId>org.springframework.boot</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
         <dependency>
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-autoconfigure</artifactId>
@@ -256,16 +280,6 @@
           <groupId>org.springframework</groupId>
           <artifactId>spring-context-support</artifactId>
           <version>${spring.version}</version>
-        </dependency>
-        <dependency>
-          <groupId>org.springframework</groupId>
-          <artifactId>spring-tx</artifactId>
-          <version>${spring.version}</version>
-        </dependency>
-        <!-- For the starter's shared values. -->
-        <dependency>
-          <groupId>com.fasterxml.jackson.core</groupId>
-          <artifactId>jackson-databind</artifactId>
         </dependency>
       </dependencies>
       <build>

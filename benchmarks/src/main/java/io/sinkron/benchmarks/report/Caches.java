@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
 
 /** Sinkron's caches between nodes. */
@@ -116,6 +117,19 @@ public final class Caches {
             long key = number * STRIDE % lines;
             return cache.putAsync(key, number, PutOptions.DEFAULT, PATIENT)
                     .thenCompose(written -> cache.getAsync(lines - 1 - key, PATIENT));
+        }
+    }
+
+    /** One node reads a key that no node has read before, and that doesn't exist. */
+    public static final class AbsentReads extends OnCaches {
+        private final AtomicLong keys = new AtomicLong();
+
+        /** Starts the nodes. */
+        public AbsentReads() throws IOException {}
+
+        @Override
+        public CompletionStage<?> operate(long number) {
+            return read(number, keys.incrementAndGet());
         }
     }
 

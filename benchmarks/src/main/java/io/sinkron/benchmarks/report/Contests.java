@@ -72,6 +72,12 @@ final class Contests {
                         Entry.of("writes of shared keys", "", Caches.Invalidations.class, 256),
                         Entry.of("a write and two reads", "", Caches.SharedWrites.class, 256),
                         Entry.of("1,000 hits", "", Hits.Strict.class, 1)),
+                withRelease(
+                        "misses",
+                        "Cache misses",
+                        40,
+                        Entry.of("misses of absent keys", "", Caches.AbsentReads.class, 1, 256),
+                        Entry.of("misses of stored keys", "", Caches.CleanReads.class, 1, 256)),
                 misses(),
                 deadlock(),
                 http(),

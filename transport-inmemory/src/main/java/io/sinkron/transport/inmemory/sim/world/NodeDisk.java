@@ -21,6 +21,11 @@ public final class NodeDisk {
         storage.quality(newQuality);
     }
 
+    /** Adds a fixed time to each sync; 0 for none. */
+    public void slowSyncs(long extraNanos) {
+        storage.slowSyncs(extraNanos);
+    }
+
     /** It does nothing for a while, then all that it was asked for. */
     public void stall(long nanos) {
         storage.stall(nanos);

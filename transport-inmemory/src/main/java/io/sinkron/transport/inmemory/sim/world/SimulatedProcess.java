@@ -94,6 +94,7 @@ public final class SimulatedProcess {
     private Optional<Consumer<Answer>> termination = Optional.empty();
     private Crossing crossing = new Crossing() {};
     private boolean isOver;
+    private long mostRefusalNanos = MOST_REFUSAL_NANOS;
 
     /** An application, run at each start of its node. */
     @FunctionalInterface
@@ -153,6 +154,11 @@ public final class SimulatedProcess {
     /** The node with all of its services. */
     public Sinkron sinkron() {
         return sinkron;
+    }
+
+    /** Delivers refusals, such as "no such key", as quickly as other answers, so that calls can be timed. */
+    public void refuseWithoutDelay() {
+        mostRefusalNanos = 1;
     }
 
     /** The clock, the timers and the threads of this process. All of them end with it. */
@@ -312,7 +318,7 @@ public final class SimulatedProcess {
 
         /** Not at once: an application that tries again without a pause must not keep the simulation busy. */
         private void refuse(Refusal refusal, Consumer<Answer> then) {
-            platform.after(random.nextLong(MOST_REFUSAL_NANOS), () -> then.accept(refusal));
+            platform.after(random.nextLong(mostRefusalNanos), () -> then.accept(refusal));
         }
 
         @Override

@@ -71,6 +71,7 @@ final class SimulatedStorage {
     private boolean isClockBehind;
 
     private long stalledUntilNanos;
+    private long extraForceNanos;
     private long spaceBytes = Long.MAX_VALUE;
     private boolean busy;
     private boolean powerMayFail;
@@ -95,6 +96,11 @@ final class SimulatedStorage {
     void stall(long nanos) {
         stalledUntilNanos = Math.max(stalledUntilNanos, scheduler.nowNanos() + nanos);
         scheduler.after(nanos, this::resumeSteps);
+    }
+
+    /** Adds a fixed time to each force. */
+    void slowSyncs(long extraNanos) {
+        extraForceNanos = extraNanos;
     }
 
     /** Takes up the steps that have waited. They wait again if the disk still stalls. */
@@ -427,7 +433,7 @@ final class SimulatedStorage {
     }
 
     private long forceDelay() {
-        long delay = random.exponentialNanos(quality.meanForceNanos());
+        long delay = extraForceNanos + random.exponentialNanos(quality.meanForceNanos());
         return random.chance(quality.slowProbability()) ? delay + random.nextLong(quality.slowMaxNanos() + 1) : delay;
     }
 
