@@ -55,7 +55,7 @@ import java.util.TreeSet;
  *
  * <p>An external store is read <i>early</i>, together with the snoop, unless the line has a known owner or is upgraded
  * in place. Any store of the line that the home acknowledges during the snoop voids that read, and the home reads again
- * after the snoop (rule R3).
+ * after the snoop (rule D3).
  *
  * <p>A new view drops every transaction, and the requesters ask again. If main memory refuses an operation because of
  * its epoch, a newer view is active elsewhere, and the transaction ends without a grant. Machine only.

@@ -214,7 +214,7 @@ final class CacheAdapter implements Service {
     }
 
     /**
-     * Answers a home's read from this node's replica, without asking the leader (rules R1, R2). The replica may lag,
+     * Answers a home's read from this node's replica, without asking the leader (rules D1, D2). The replica may lag,
      * but it has every write that matters once its fence has reached the read's epoch. Writes of earlier views precede
      * the fence in the log. Writes of this view go through the home, which acknowledges them after it has applied them.
      *

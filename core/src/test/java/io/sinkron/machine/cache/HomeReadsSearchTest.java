@@ -43,7 +43,7 @@ class HomeReadsSearchTest {
     private static final Setup NEW_HOME_LAGS =
             local(Setup.of(HOME_MOVES, 2, 1, WRITE_BACK)).withClients(0b01).with(World.EVICTIONS, 1);
 
-    /** R1: a home reads its replica whatever its fence is. */
+    /** D1: a home reads its replica whatever its fence is. */
     private static final PlantedBug FENCE_IGNORED = new PlantedBug() {
         @Override
         public Optional<MemoryAnswer> readReplica(MemoryTable replica, MemoryOp op) {
@@ -51,7 +51,7 @@ class HomeReadsSearchTest {
         }
     };
 
-    /** R2: a home acknowledges a write when it is committed, before its own replica has it. */
+    /** D2: a home acknowledges a write when it is committed, before its own replica has it. */
     private static final PlantedBug ACKNOWLEDGED_BEFORE_APPLIED = new PlantedBug() {
         @Override
         public boolean answersBeforeApplying() {
@@ -59,7 +59,7 @@ class HomeReadsSearchTest {
         }
     };
 
-    /** R3: a write-back is stored and acknowledged without the open transaction's knowledge. */
+    /** D3: a write-back is stored and acknowledged without the open transaction's knowledge. */
     private static final PlantedBug WRITE_BACK_VOIDS_NOTHING = new PlantedBug() {
         @Override
         public CacheMessage delivered(World.Turn turn, int from, int to, CacheMessage message) {
@@ -163,10 +163,10 @@ class HomeReadsSearchTest {
 
     static Stream<Arguments> bugs() {
         return Stream.of(
-                Arguments.of("R1, in a new view", NEW_HOME_LAGS.withBug(FENCE_IGNORED)),
-                Arguments.of("R1, during a restore", RESTORE.withBug(FENCE_IGNORED)),
-                Arguments.of("R2", RESTORE.withBug(ACKNOWLEDGED_BEFORE_APPLIED)),
-                Arguments.of("R3", WRITE_BACK_RACES_SNOOP.withBug(WRITE_BACK_VOIDS_NOTHING)));
+                Arguments.of("D1, in a new view", NEW_HOME_LAGS.withBug(FENCE_IGNORED)),
+                Arguments.of("D1, during a restore", RESTORE.withBug(FENCE_IGNORED)),
+                Arguments.of("D2", RESTORE.withBug(ACKNOWLEDGED_BEFORE_APPLIED)),
+                Arguments.of("D3", WRITE_BACK_RACES_SNOOP.withBug(WRITE_BACK_VOIDS_NOTHING)));
     }
 
     @ParameterizedTest(name = "{0}")
@@ -199,7 +199,7 @@ class HomeReadsSearchTest {
         assertNotNull(result.violation(), result::toString);
     }
 
-    /** The planted write-back is harmless by itself, so the violation without R3 is the early read's. */
+    /** The planted write-back is harmless by itself, so the violation without D3 is the early read's. */
     @Tag("slow")
     @Test
     void aWriteBackNeedsToVoidNothingIfTheHomeReadsAfterTheSnoop() {
