@@ -130,8 +130,9 @@ class RunOnceTakeOverTest {
             }
         };
         var old = start(work, Invoices.class);
-        var unused = onScheduler(old, old.getBean(Invoices.class)::write);
-        begun.join();
+        CompletableFuture.anyOf(begun, onScheduler(old, old.getBean(Invoices.class)::write))
+                .join();
+        assertTrue(begun.isDone(), "the tick was used before");
         return old;
     }
 
