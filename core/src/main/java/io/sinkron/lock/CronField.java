@@ -46,6 +46,10 @@ enum CronField {
             String to = parts.group(2);
             String every = parts.group(3);
             int first = from == null ? min : value(from, field);
+            if (this == DAY_OF_WEEK && first == max && to == null) {
+                // Both numbers are Sunday, so 7/2 steps through the week as 0/2 does.
+                first = min;
+            }
             int last;
             if (to != null) {
                 last = to.equals("SUN") && this == DAY_OF_WEEK && first > 0 ? max : value(to, field);
