@@ -21,6 +21,7 @@
     <spring.version>6.2.19</spring.version>
     <!-- Some annotations (those of JMH on plain state classes) are claimed by no processor. -->
     <javac.lint>all,-processing</javac.lint>
+    <javac.lint.test>all,-processing,-path</javac.lint.test>
   </properties>
 
   <dependencies>
