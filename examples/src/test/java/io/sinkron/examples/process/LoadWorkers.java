@@ -55,7 +55,7 @@ final class LoadWorkers {
     /** Waits until each kind of request has succeeded ten more times. */
     void awaitProgress() throws InterruptedException {
         long since = System.nanoTime();
-        for (String kind : List.of("lock", "enqueue", "ack", "cache")) {
+        for (String kind : List.of("lock", "enqueue", "ack", "cache", "miss")) {
             while (successes.getOrDefault(kind, new ConcurrentLinkedQueue<>()).stream()
                             .filter(at -> at - since > 0)
                             .count()
@@ -75,6 +75,8 @@ final class LoadWorkers {
             worker(() -> enqueueOnce(node));
             worker(() -> consumeOnce(node));
             worker(() -> writeOnce(node, key));
+            List<String> stored = new ArrayList<>();
+            worker(() -> missOnce(node, stored));
         }
     }
 
@@ -175,6 +177,25 @@ final class LoadWorkers {
         Answer read = certainly(node, "GET", "/cache/" + key, null).is(200);
         assertEquals(Long.toString(next), read.text("value"), "nobody else writes this key");
         success("cache");
+    }
+
+    /**
+     * Takes a new key through its life, with each call at another node than the last, so that every call misses. Then
+     * reads an earlier key, which only main memory has if its holders were restarted.
+     */
+    private void missOnce(ApiCaller node, List<String> stored) throws InterruptedException {
+        ApiCaller other = nodes.get((nodes.indexOf(node) + 1) % nodes.size());
+        String path = "/cache/miss-" + names.incrementAndGet();
+        certainly(node, "GET", path, null).is(404);
+        certainly(other, "POST", path, "{'value':'first'}").is(200);
+        assertEquals("first", certainly(node, "GET", path, null).is(200).text("value"), path);
+        certainly(other, "DELETE", path, null).is(200);
+        certainly(node, "GET", path, null).is(404);
+        certainly(other, "POST", path, "{'value':'last'}").is(200);
+        stored.add(path);
+        String earlier = stored.get(stored.size() / 2);
+        assertEquals("last", certainly(node, "GET", earlier, null).is(200).text("value"), earlier);
+        success("miss");
     }
 
     /** Repeats a request with one idempotency key until its outcome is known. */
