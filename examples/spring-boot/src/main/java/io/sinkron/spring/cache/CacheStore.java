@@ -13,7 +13,6 @@ import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.Durability;
 import io.sinkron.cache.PutOptions;
-import io.sinkron.cache.ReadMode;
 import io.sinkron.spring.cache.EvictionLog.OwnClear;
 import io.sinkron.spring.cache.EvictionLog.Since;
 import io.sinkron.spring.support.Futures;
@@ -307,21 +306,9 @@ final class CacheStore {
         return change(key, () -> recordAndRemove(key), false);
     }
 
-    /**
-     * The entry must be absent at some moment after the record is written: see {@link EvictionLog}. To save time, both
-     * steps run concurrently, and a read then confirms that the entry is still absent. That read is usually a local hit.
-     */
     private CompletableFuture<Boolean> recordAndRemove(@Nullable String key) {
-        Supplier<CompletableFuture<Long>> record =
-                () -> record(log -> log.recordEviction(entries.name(), key, options), 0L);
-        if (key == null || evictions == null) {
-            return record.get().thenCompose(recorded -> remove(key));
-        }
-        return remove(key)
-                .thenCombine(record.get(), (wasPresent, recorded) -> wasPresent)
-                .thenCompose(wasPresent -> entries.getAsync(key, ReadMode.STRICT, options)
-                        .thenCompose(entry -> entry.isPresent() ? remove(key) : completedFuture(false))
-                        .thenApply(wasBack -> wasPresent || wasBack));
+        return record(log -> log.recordEviction(entries.name(), key, options), 0L)
+                .thenCompose(recorded -> remove(key));
     }
 
     private CompletableFuture<Boolean> remove(@Nullable String key) {

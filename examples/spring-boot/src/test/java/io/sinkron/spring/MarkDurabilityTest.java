@@ -18,15 +18,15 @@ import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.test.util.ReflectionTestUtils;
 
-/** The steps that the starter shortens to save network hops, observed at its calls of the coherent caches. */
-class CacheStepsTest {
+/** Only the mark of a load is written without a backup. {@code LostMarkTest} shows why it needs none. */
+class MarkDurabilityTest {
     private final List<String> writes = new CopyOnWriteArrayList<>();
 
     @EnableCaching
     static class Rates {
         @Cacheable(cacheNames = "rates", key = "#p0")
-        public String rate(String currency, String row) {
-            return row;
+        public String rate(String currency) {
+            return "loaded";
         }
 
         @CachePut(cacheNames = "rates", key = "#p0")
@@ -49,47 +49,18 @@ class CacheStepsTest {
         ReflectionTestUtils.setField(store, "entries", entries.getProxy());
     }
 
-    /** {@code LostMarkTest} shows why the mark of a load needs no backup. */
     @Test
     void theMarkOfALoadHasNoBackupAndThatOfACommittedPutHasOne() {
         try (TestCluster cluster = TestCluster.start(1);
                 var app = Apps.start(cluster.node("n1"), TwoInstances.Database.class, Rates.class)) {
             recordWrites(app.getBean(CacheManager.class).getCache("rates"));
             Rates rates = app.getBean(Rates.class);
-            rates.rate("EUR", "loaded");
+            rates.rate("EUR");
             assertEquals(List.of("mark WRITE_BACK", "value BACKED_UP"), writes);
 
             writes.clear();
             TwoInstances.transaction(app).executeWithoutResult(status -> rates.put("EUR"));
             assertEquals(List.of("mark BACKED_UP", "value BACKED_UP"), writes);
-        }
-    }
-
-    /** An eviction removes the entry while it writes its record, so a transaction can get between the two. */
-    @Test
-    void anEvictionRemovesWhatATransactionHasStoredBeforeTheRecordWasWritten() {
-        try (TestCluster cluster = TestCluster.start(1);
-                var app = Apps.start(cluster.node("n1"), TwoInstances.Database.class, Rates.class)) {
-            Rates rates = app.getBean(Rates.class);
-            CacheManager manager = app.getBean(CacheManager.class);
-            Cache cache = manager.getCache("rates");
-            rates.rate("EUR", "old");
-
-            Object log = ReflectionTestUtils.getField(manager, "evictions");
-            ProxyFactory records = new ProxyFactory(ReflectionTestUtils.getField(log, "records"));
-            records.addAdvice((MethodBeforeAdvice) (method, arguments, target) -> {
-                if (method.getName().equals("putAsync")) {
-                    Apps.await("the entry is removed", () -> cache.get("EUR") == null);
-                    Apps.inThread(() -> TwoInstances.transaction(app).execute(status -> rates.rate("EUR", "old")))
-                            .join();
-                    writes.add("stored " + rates.rate("EUR", "nothing"));
-                }
-            });
-            ReflectionTestUtils.setField(log, "records", records.getProxy());
-
-            cache.evict("EUR");
-            assertEquals(List.of("stored old"), writes);
-            assertEquals("new", rates.rate("EUR", "new"));
         }
     }
 }
