@@ -176,7 +176,11 @@ final class HomeController implements Auditor.Home {
     private void retry(HomeLine line) {
         Transaction current = line.current;
         switch (current.phase) {
-            case SNOOP -> sendSnoops(current);
+            case SNOOP -> {
+                // A snoop may stay unanswered during a whole partition, and nothing limits the bytes of these values.
+                current.earlyValue = null;
+                sendSnoops(current);
+            }
             case FETCH -> fetch(current);
             case GRANT -> {
                 current.grants.forEach(context.outbox::send);
