@@ -13,6 +13,8 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 import org.springframework.core.KotlinDetector;
 import org.springframework.transaction.NoTransactionException;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.interceptor.TransactionAttributeSource;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionContextManager;
@@ -52,9 +54,11 @@ public final class ReactiveTransactions {
         static void watch(Advised proxy) {
             Advisor[] advisors = proxy.getAdvisors();
             for (int i = advisors.length - 1; i >= 0; i--) {
-                if (advisors[i].getAdvice() instanceof TransactionInterceptor) {
-                    Joining joining = new Joining();
-                    if (AopUtils.canApply(joining.getPointcut(), proxy.getClass())) {
+                if (advisors[i].getAdvice() instanceof TransactionInterceptor springs
+                        && springs.getTransactionAttributeSource() != null
+                        && proxy.getTargetClass() != null) {
+                    Joining joining = new Joining(springs.getTransactionAttributeSource());
+                    if (AopUtils.canApply(joining.getPointcut(), proxy.getTargetClass())) {
                         proxy.addAdvisor(i + 1, joining);
                     }
                     return;
@@ -90,22 +94,30 @@ public final class ReactiveTransactions {
         }
     }
 
+    /** Wraps only the results of reactive transactions. A wrapped {@code Flow} would lose its collector's context. */
     private static final class Joining extends StaticMethodMatcherPointcutAdvisor {
         private static final long serialVersionUID = 1L;
 
-        Joining() {
+        private final transient TransactionAttributeSource attributes;
+
+        Joining(TransactionAttributeSource attributes) {
             super((MethodInterceptor) Joining::advise);
+            this.attributes = attributes;
         }
 
         @Override
         public boolean matches(Method method, Class<?> beanClass) {
-            return ResultKind.of(method).isReactive()
+            boolean isReactive = ResultKind.of(method).isReactive()
                     || KotlinDetector.isSuspendingFunction(method)
                     || method.getReturnType() == org.reactivestreams.Publisher.class;
+            return isReactive && attributes.getTransactionAttribute(method, beanClass) != null;
         }
 
         private static @Nullable Object advise(MethodInvocation call) throws Throwable {
             Object result = call.proceed();
+            if (BlockingTransaction.surrounds(call)) {
+                return result;
+            }
             Mono<?> joined = Mono.deferContextual(
                     context -> HeldLock.innermost(context).isPresent() ? Present.join() : Mono.empty());
             if (result instanceof Mono<?> one) {
@@ -116,6 +128,19 @@ public final class ReactiveTransactions {
                 return Results.fromFlux(ResultKind.FLOW, joined.thenMany(Results.toFlux(call.getMethod(), result)));
             }
             return result;
+        }
+    }
+
+    /** Reads what Spring notes on the thread when a method's transaction manager is not reactive. */
+    private static final class BlockingTransaction extends TransactionAspectSupport {
+        /** Whether the thread's innermost transaction is that of this call, and not that of a caller. */
+        static boolean surrounds(MethodInvocation call) {
+            TransactionInfo innermost = currentTransactionInfo();
+            Object bean = call.getThis();
+            return innermost != null
+                    && bean != null
+                    && ClassUtils.getQualifiedMethodName(call.getMethod(), AopUtils.getTargetClass(bean))
+                            .equals(innermost.getJoinpointIdentification());
         }
     }
 
