@@ -3,6 +3,7 @@ package io.sinkron.spring;
 import io.micrometer.observation.Observation;
 import io.sinkron.Sinkron;
 import io.sinkron.SinkronException;
+import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockService;
 import io.sinkron.service.job.JobRules;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +30,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
+import org.springframework.scheduling.config.ScheduledTaskHolder;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 import org.springframework.scheduling.support.ScheduledMethodRunnable;
 import org.springframework.util.ReflectionUtils;
@@ -58,6 +61,11 @@ final class UnfinishedTicks implements SchedulingConfigurer {
     private @Nullable ScheduledTaskRegistrar tasks;
 
     private record Job(Object bean, AnnotatedMethod<RunOnce> source, ScheduledJob schedule) {}
+
+    /** Gives a job's method to its scheduler, and waits until it has returned. */
+    private interface Call {
+        void run() throws InterruptedException, ExecutionException;
+    }
 
     UnfinishedTicks(ApplicationContext context, Supplier<Sinkron> node, Clock clock) {
         this.context = context;
@@ -108,11 +116,14 @@ final class UnfinishedTicks implements SchedulingConfigurer {
     private void takeOver(Job job, ScheduledTaskRegistrar registrar) {
         long tick = job.schedule.tick(clock.millis());
         try {
-            if (awaitFreeLock(job.schedule, tick)) {
-                var unused = Objects.requireNonNull(registrar.getScheduler())
-                        .schedule(call(job, tick, registrar), Instant.now());
-            }
-        } catch (InterruptedException | RuntimeException failed) {
+            awaitTurn(job.schedule, tick, () -> {
+                if (isScheduledHere(job)) {
+                    Objects.requireNonNull(registrar.getScheduler())
+                            .schedule(call(job, tick, registrar), Instant.now())
+                            .get();
+                }
+            });
+        } catch (InterruptedException | ExecutionException | RuntimeException failed) {
             if (!isClosed) {
                 LOG.warn(
                         "Job '{}' can't take over its tick {}, in case that is unfinished: {}",
@@ -123,21 +134,25 @@ final class UnfinishedTicks implements SchedulingConfigurer {
         }
     }
 
-    /** Returns true when the tick is unfinished and no instance runs it; false if it has not begun, or is over. */
-    private boolean awaitFreeLock(ScheduledJob job, long tick) throws InterruptedException {
+    /**
+     * Makes the call when the tick is unfinished and no instance runs it. Starting instances take turns through a second
+     * lock. Otherwise all of them would find the job's lock free, and then wait for it on their schedulers.
+     */
+    @SuppressWarnings("try") // the turn only has to be held
+    private void awaitTurn(ScheduledJob job, long tick, Call call) throws InterruptedException, ExecutionException {
         LockService locks = node.get().locks();
-        LockRequest request = LockRequest.exclusive(job.name()).maxWait(LONGEST_WAIT);
         boolean hasBegun = false;
         while (job.tick(clock.millis()) == tick) {
             try {
                 hasBegun = hasBegun || job.attempts().orElseThrow().hasBegun(locks, tick);
-                // The exception leaves the tick unused.
-                return hasBegun
-                        && locks.runUntilDone(request, tick, lock -> {
-                            throw new CancellationException();
-                        });
-            } catch (CancellationException granted) {
-                return true;
+                if (hasBegun) {
+                    try (LockHandle turn = locks.lock(job.name() + "#sinkron:take-over", LockRequest.MAX_WAIT)) {
+                        if (awaitFreeLock(locks, job, tick)) {
+                            call.run();
+                        }
+                    }
+                }
+                return;
             } catch (SinkronException failed) {
                 if (!JobRules.mayPass(failed)) {
                     throw failed;
@@ -145,7 +160,28 @@ final class UnfinishedTicks implements SchedulingConfigurer {
                 Thread.sleep(OUTAGE_PAUSE_MILLIS);
             }
         }
-        return false;
+    }
+
+    /** Returns true when no instance runs the tick; false if it is over. */
+    private static boolean awaitFreeLock(LockService locks, ScheduledJob job, long tick) {
+        try {
+            // The exception leaves the tick unused.
+            return locks.runUntilDone(LockRequest.exclusive(job.name()).maxWait(LONGEST_WAIT), tick, lock -> {
+                throw new CancellationException();
+            });
+        } catch (CancellationException granted) {
+            return true;
+        }
+    }
+
+    /** An application can keep an instance free of jobs by removing or cancelling Spring's tasks. */
+    private boolean isScheduledHere(Job job) {
+        // Spring wraps a task's code, and only its text still names the method.
+        String method = "." + job.source.method().getName();
+        return context.getBeansOfType(ScheduledTaskHolder.class, false, false).values().stream()
+                .flatMap(holder -> holder.getScheduledTasks().stream())
+                .anyMatch(
+                        task -> task.nextExecution() != null && task.toString().endsWith(method));
     }
 
     /** Returns the task that Spring would schedule: it names the job's scheduler, and is observed like any other. */

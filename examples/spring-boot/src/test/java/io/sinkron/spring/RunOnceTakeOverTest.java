@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Sinkron;
+import io.sinkron.lock.LockGraph;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
 import java.time.Instant;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -28,7 +30,11 @@ import org.springframework.context.annotation.Primary;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
+import org.springframework.scheduling.config.ScheduledTask;
+import org.springframework.scheduling.config.ScheduledTaskHolder;
+import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 
 /** What a deployment does to a daily {@link RunOnce#untilDone} job whose latest tick was due an hour ago. */
 @Timeout(120)
@@ -87,6 +93,13 @@ class RunOnceTakeOverTest {
 
     @EnableScheduling
     static class Scheduling {}
+
+    static class WithoutCronTasks implements SchedulingConfigurer {
+        @Override
+        public void configureTasks(ScheduledTaskRegistrar registrar) {
+            registrar.setCronTasksList(new ArrayList<>());
+        }
+    }
 
     static class Closing {
         @WithLock("'books'")
@@ -179,6 +192,45 @@ class RunOnceTakeOverTest {
         old.close();
         awaitDecision(app);
         assertEquals(1, runs.size());
+    }
+
+    @Test
+    void onlyTheInstanceThatContinuesTheTickOccupiesItsScheduler() {
+        var old = beginTick();
+        Runnable work = () -> {
+            runs.add("new");
+            Apps.await("the end", () -> mayEnd);
+        };
+        var first = start(work, Scheduling.class, Invoices.class);
+        AvailabilityChangeEvent.publish(first, ReadinessState.ACCEPTING_TRAFFIC);
+        Apps.await("the first instance waits", () -> waiters() == 1);
+        var second = start(work, Scheduling.class, Invoices.class);
+        AvailabilityChangeEvent.publish(second, ReadinessState.ACCEPTING_TRAFFIC);
+        Apps.await(
+                "both instances wait",
+                () -> node.locks().administration().graph().edges().stream()
+                                .map(LockGraph.Edge::from)
+                                .distinct()
+                                .count()
+                        == 2);
+        old.close();
+        Apps.await("the take-over", () -> runs.size() == 1);
+        onScheduler(second, () -> {}).orTimeout(10, TimeUnit.SECONDS).join();
+        assertEquals(0, waiters());
+        mayEnd = true;
+        awaitDecision(second);
+        assertEquals(List.of("new"), runs);
+    }
+
+    @Test
+    void anInstanceThatHasRemovedOrCancelledItsTasksTakesNothingOver() {
+        beginTick().close();
+        awaitDecision(startNew(Scheduling.class, WithoutCronTasks.class, Invoices.class));
+        var app = start(() -> runs.add("cancelled"), Scheduling.class, Invoices.class);
+        app.getBean(ScheduledTaskHolder.class).getScheduledTasks().forEach(ScheduledTask::cancel);
+        AvailabilityChangeEvent.publish(app, ReadinessState.ACCEPTING_TRAFFIC);
+        awaitDecision(app);
+        assertEquals(List.of(), runs);
     }
 
     @Test
