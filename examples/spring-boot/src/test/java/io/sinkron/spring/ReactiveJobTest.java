@@ -238,6 +238,21 @@ class ReactiveJobTest {
     @Test
     @Tag("slow")
     @Tag("boot4")
+    void aDeploymentThatStopsMoreInstancesThanTheJobHasAttemptsLeavesItsTickOpen() {
+        for (int stopped = 0; stopped < 3; stopped++) {
+            Disposable call = daily(() -> runs.around(Mono.never())).invoices().subscribe();
+            Apps.await("it runs", () -> runs.running.get() == 1);
+            apps.get(stopped).close();
+            call.dispose();
+            Apps.await("it is cancelled", () -> runs.running.get() == 0 && !Apps.isHeld(node, "invoices"));
+        }
+        daily(() -> runs.work(1)).invoices().block(PATIENCE);
+        assertEquals(1, runs.done.get());
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("boot4")
     void springCancelsAJobAtTheShutdownAndWithoutUntilDoneItsTickIsLost() {
         var app = start(() -> runs.around(Mono.never()), Scheduling.class, AtStart.class);
         Apps.await("it runs", () -> runs.running.get() == 1);

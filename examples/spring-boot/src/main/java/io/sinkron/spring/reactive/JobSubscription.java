@@ -81,6 +81,11 @@ public final class JobSubscription {
         return HeldLock.innermost(sink.contextView()).isPresent();
     }
 
+    /** Whether the subscriber has cancelled the job. */
+    public boolean isCancelled() {
+        return sink.isCancelled();
+    }
+
     /** Returns the subscriber's observation. */
     public @Nullable Observation parent() {
         return sink.contextView().getOrDefault(Results.OBSERVATION, null);
