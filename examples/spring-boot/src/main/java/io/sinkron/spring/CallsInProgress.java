@@ -21,9 +21,10 @@ final class CallsInProgress {
     synchronized boolean tryBegin(ScheduledJob job, long tick) {
         List<Long> calls = ticks.computeIfAbsent(job.name(), first -> new ArrayList<>());
         long earlier = calls.stream().filter(other -> other < tick).distinct().count();
-        boolean isBusy = job.kind().isReactive()
-                ? !calls.isEmpty()
-                : !job.schedules().isEmpty() && earlier >= job.schedules().size();
+        // After a slow run, the pool skips the missed times of a cron, but calls a job with a fixed rate again.
+        int room = job.schedules().size() + (job.cronScheduler().isPresent() ? 0 : 1);
+        boolean isBusy =
+                job.kind().isReactive() ? !calls.isEmpty() : !job.schedules().isEmpty() && earlier >= room;
         if (isBusy) {
             return false;
         }
