@@ -56,7 +56,7 @@ record RegistryLock(LockService locks, String name) implements Lock, InvocationH
 
     @Override
     public void lock() {
-        locks.asLock(name).lock();
+        forAcquiring().lock();
     }
 
     /** Implements {@code DistributedLock}. Like {@link #lock()}, it ignores interrupts. */
@@ -81,17 +81,17 @@ record RegistryLock(LockService locks, String name) implements Lock, InvocationH
 
     @Override
     public void lockInterruptibly() throws InterruptedException {
-        locks.asLock(name).lockInterruptibly();
+        forAcquiring().lockInterruptibly();
     }
 
     @Override
     public boolean tryLock() {
-        return locks.asLock(name).tryLock();
+        return forAcquiring().tryLock();
     }
 
     @Override
     public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
-        return locks.asLock(name).tryLock(time, unit);
+        return forAcquiring().tryLock(time, unit);
     }
 
     /** Implements {@code DistributedLock}. */
@@ -99,6 +99,7 @@ record RegistryLock(LockService locks, String name) implements Lock, InvocationH
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
+        closeExpired();
         Duration left = maxWait.isNegative() ? Duration.ZERO : maxWait;
         do {
             Duration wait = left.compareTo(LockRequest.MAX_WAIT) < 0 ? left : LockRequest.MAX_WAIT;
@@ -117,6 +118,22 @@ record RegistryLock(LockService locks, String name) implements Lock, InvocationH
             }
         } while (!left.isZero());
         return false;
+    }
+
+    private Lock forAcquiring() {
+        closeExpired();
+        return locks.asLock(name);
+    }
+
+    /** A thread may let a hold expire without unlocking it. Its open handle would make the next acquire fail. */
+    private void closeExpired() {
+        EXPIRING.get().removeIf(hold -> {
+            boolean isExpired = hold.lock().equals(this) && !hold.handle().isValid();
+            if (isExpired) {
+                hold.handle().close();
+            }
+            return isExpired;
+        });
     }
 
     @Override

@@ -86,4 +86,18 @@ class DistributedLockTest {
         assertTrue(lock.tryLock());
         lock.unlock();
     }
+
+    @Test
+    @Tag("slow")
+    @Tag("boot4")
+    void aThreadCanLockAKeyAgainThatItHasLetExpire() throws Throwable {
+        Lock lock = registry.obtain("d");
+        for (int round = 0; round < 2; round++) {
+            assertEquals(true, call(lock, "tryLock", HOUR, Duration.ofMillis(100)));
+            Apps.await("the lock has expired", () -> !Apps.isHeld(node, "d"));
+        }
+        assertTrue(lock.tryLock());
+        lock.unlock();
+        assertFalse(Apps.isHeld(node, "d"));
+    }
 }
