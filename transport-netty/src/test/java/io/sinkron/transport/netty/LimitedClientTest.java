@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -238,13 +239,17 @@ class LimitedClientTest {
     void aRenewalMayNotChangeTheRights() throws Exception {
         TlsOptions files = CertificateNamesTest.files(authority.issue("test", RIGHTS));
         Tls tls = Tls.load(files);
-        for (String[] words : List.of(new String[] {"client"}, RIGHTS)) {
+        String[] invalid =
+                Stream.concat(Stream.of(RIGHTS), Stream.of("read/stock")).toArray(String[]::new);
+        for (String[] words : List.of(new String[] {"client"}, invalid, RIGHTS)) {
             TestAuthority.Issued next = authority.issue("renewed", words);
             Files.copy(next.certificate(), files.certificate(), StandardCopyOption.REPLACE_EXISTING);
             Files.copy(next.key(), files.key(), StandardCopyOption.REPLACE_EXISTING);
             Thread.sleep(1_100); // the files are looked at once a second
             assertEquals(
-                    words.length > 1, tls.certificates().toString().contains("renewed"), tls.certificates()::toString);
+                    words.length == RIGHTS.length,
+                    tls.certificates().toString().contains("renewed"),
+                    tls.certificates()::toString);
         }
     }
 
