@@ -77,7 +77,7 @@ public final class OutboxRelay {
     /**
      * Starts the relay. Of all instances that pass the same name, one relays at a time.
      *
-     * @param databaseName a name that no other database has, such as "shop" or "shop-shard-2"
+     * @param databaseName a name that no other database has, such as "shop" or "shop:shard-2"
      * @return the relay; it stops when you close it or the node
      */
     public static LeaderElection start(Sinkron node, String databaseName, DataSource database) {
