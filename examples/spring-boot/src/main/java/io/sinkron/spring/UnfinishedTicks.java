@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +48,12 @@ final class UnfinishedTicks implements SchedulingConfigurer {
     private static final Duration LONGEST_WAIT = Duration.ofDays(366);
     private static final long OUTAGE_PAUSE_MILLIS = 1_000;
 
+    /**
+     * How long one instance has to get the job's lock before the next one tries. The next one can then step in if this
+     * instance's scheduler is busy, or if its attempt fails.
+     */
+    private static final long HEAD_START_MILLIS = 1_000;
+
     private final ApplicationContext context;
     private final Supplier<Sinkron> node;
     private final Clock clock;
@@ -61,11 +67,6 @@ final class UnfinishedTicks implements SchedulingConfigurer {
     private @Nullable ScheduledTaskRegistrar tasks;
 
     private record Job(Object bean, AnnotatedMethod<RunOnce> source, ScheduledJob schedule) {}
-
-    /** Gives a job's method to its scheduler, and waits until it has returned. */
-    private interface Call {
-        void run() throws InterruptedException, ExecutionException;
-    }
 
     UnfinishedTicks(ApplicationContext context, Supplier<Sinkron> node, Clock clock) {
         this.context = context;
@@ -118,12 +119,11 @@ final class UnfinishedTicks implements SchedulingConfigurer {
         try {
             awaitTurn(job.schedule, tick, () -> {
                 if (isScheduledHere(job)) {
-                    Objects.requireNonNull(registrar.getScheduler())
-                            .schedule(call(job, tick, registrar), Instant.now())
-                            .get();
+                    var unused = Objects.requireNonNull(registrar.getScheduler())
+                            .schedule(call(job, tick, registrar), Instant.now());
                 }
             });
-        } catch (InterruptedException | ExecutionException | RuntimeException failed) {
+        } catch (InterruptedException | RuntimeException failed) {
             if (!isClosed) {
                 LOG.warn(
                         "Job '{}' can't take over its tick {}, in case that is unfinished: {}",
@@ -139,16 +139,16 @@ final class UnfinishedTicks implements SchedulingConfigurer {
      * lock. Otherwise all of them would find the job's lock free, and then wait for it on their schedulers.
      */
     @SuppressWarnings("try") // the turn only has to be held
-    private void awaitTurn(ScheduledJob job, long tick, Call call) throws InterruptedException, ExecutionException {
+    private void awaitTurn(ScheduledJob job, long tick, Runnable call) throws InterruptedException {
         LockService locks = node.get().locks();
-        boolean hasBegun = false;
         while (job.tick(clock.millis()) == tick) {
             try {
-                hasBegun = hasBegun || job.attempts().orElseThrow().hasBegun(locks, tick);
-                if (hasBegun) {
+                // A hand-over deletes and rewrites the count of attempts while it holds the lock.
+                if (!locks.administration().status(job.name()).holders().isEmpty() || hasBegun(locks, job, tick)) {
                     try (LockHandle turn = locks.lock(job.name() + "#sinkron:take-over", LockRequest.MAX_WAIT)) {
-                        if (awaitFreeLock(locks, job, tick)) {
+                        if (isUnfinishedWhenFree(locks, job, tick)) {
                             call.run();
+                            Thread.sleep(HEAD_START_MILLIS);
                         }
                     }
                 }
@@ -162,16 +162,22 @@ final class UnfinishedTicks implements SchedulingConfigurer {
         }
     }
 
-    /** Returns true when no instance runs the tick; false if it is over. */
-    private static boolean awaitFreeLock(LockService locks, ScheduledJob job, long tick) {
+    /** Waits until no instance runs the job, and returns whether the tick has begun and not ended. */
+    private static boolean isUnfinishedWhenFree(LockService locks, ScheduledJob job, long tick) {
+        AtomicBoolean isUnfinished = new AtomicBoolean();
         try {
-            // The exception leaves the tick unused.
-            return locks.runUntilDone(LockRequest.exclusive(job.name()).maxWait(LONGEST_WAIT), tick, lock -> {
+            locks.runUntilDone(LockRequest.exclusive(job.name()).maxWait(LONGEST_WAIT), tick, lock -> {
+                isUnfinished.set(hasBegun(locks, job, tick));
                 throw new CancellationException();
             });
-        } catch (CancellationException granted) {
-            return true;
+        } catch (CancellationException expected) {
+            // The exception has left the tick unused.
         }
+        return isUnfinished.get();
+    }
+
+    private static boolean hasBegun(LockService locks, ScheduledJob job, long tick) {
+        return job.attempts().orElseThrow().hasBegun(locks, tick);
     }
 
     /** An application can keep an instance free of jobs by removing or cancelling Spring's tasks. */

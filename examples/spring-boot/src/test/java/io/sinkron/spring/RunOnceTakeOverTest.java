@@ -159,6 +159,16 @@ class RunOnceTakeOverTest {
         return node.locks().administration().status("invoices").waiters().size();
     }
 
+    private void awaitTwoWaitingInstances() {
+        Apps.await(
+                "both instances wait",
+                () -> node.locks().administration().graph().edges().stream()
+                                .map(LockGraph.Edge::from)
+                                .distinct()
+                                .count()
+                        == 2);
+    }
+
     /** Returns when every instance has decided, and this instance's schedulers have run what it has given them. */
     private static void awaitDecision(ConfigurableApplicationContext app) {
         Apps.await(
@@ -206,13 +216,7 @@ class RunOnceTakeOverTest {
         Apps.await("the first instance waits", () -> waiters() == 1);
         var second = start(work, Scheduling.class, Invoices.class);
         AvailabilityChangeEvent.publish(second, ReadinessState.ACCEPTING_TRAFFIC);
-        Apps.await(
-                "both instances wait",
-                () -> node.locks().administration().graph().edges().stream()
-                                .map(LockGraph.Edge::from)
-                                .distinct()
-                                .count()
-                        == 2);
+        awaitTwoWaitingInstances();
         old.close();
         Apps.await("the take-over", () -> runs.size() == 1);
         onScheduler(second, () -> {}).orTimeout(10, TimeUnit.SECONDS).join();
@@ -220,6 +224,74 @@ class RunOnceTakeOverTest {
         mayEnd = true;
         awaitDecision(second);
         assertEquals(List.of("new"), runs);
+    }
+
+    @Test
+    void anInstanceWithABusySchedulerLeavesTheTickToAnother() {
+        var old = beginTick();
+        var busy = start(() -> runs.add("busy"), Scheduling.class, Invoices.class);
+        CompletableFuture<Void> otherTask = new CompletableFuture<>();
+        var unused = onScheduler(busy, otherTask::join);
+        try {
+            AvailabilityChangeEvent.publish(busy, ReadinessState.ACCEPTING_TRAFFIC);
+            Apps.await("the busy instance waits", () -> waiters() == 1);
+            startNew(Scheduling.class, Invoices.class);
+            awaitTwoWaitingInstances();
+            old.close();
+            Apps.await("the take-over", () -> !runs.isEmpty());
+        } finally {
+            otherTask.complete(null);
+        }
+        awaitDecision(busy);
+        assertEquals(List.of("jobs-1"), runs);
+    }
+
+    @Test
+    void anInstanceThatStartsWhileAHandOverRewritesTheCountTakesOver() {
+        beginTick().close();
+        var administration = node.locks().administration();
+        long count =
+                administration.ticks("invoices#attempts", "", 1).ticks().get(0).tick();
+        ConfigurableApplicationContext app;
+        try (LockHandle old =
+                node.locks().lock(LockRequest.exclusive("invoices").owner("old"))) {
+            administration.forgetTick("invoices#attempts");
+            app = startNew(Scheduling.class, Invoices.class);
+            Apps.await("the new instance waits", () -> waiters() == 1);
+            assertTrue(node.locks().runOnce(LockRequest.exclusive("invoices#attempts"), count, lock -> {}));
+            assertTrue(old.isValid());
+        }
+        awaitDecision(app);
+        assertEquals(List.of("jobs-1"), runs);
+    }
+
+    @Test
+    void aHeldLockAloneDoesNotMakeATickUnfinished() {
+        ConfigurableApplicationContext app;
+        try (LockHandle other =
+                node.locks().lock(LockRequest.exclusive("invoices").owner("other"))) {
+            app = startNew(Scheduling.class, Invoices.class);
+            Apps.await("the new instance waits", () -> waiters() == 1);
+            assertTrue(other.isValid());
+        }
+        awaitDecision(app);
+        assertEquals(List.of(), runs);
+    }
+
+    @Test
+    @Tag("slow")
+    void anotherInstanceContinuesAfterAFailedAttempt() {
+        var old = beginTick();
+        Runnable failing = () -> {
+            throw new IllegalStateException("the disk is full");
+        };
+        var faulty = start(failing, Scheduling.class, Invoices.class);
+        AvailabilityChangeEvent.publish(faulty, ReadinessState.ACCEPTING_TRAFFIC);
+        Apps.await("the faulty instance waits", () -> waiters() == 1);
+        startNew(Scheduling.class, Invoices.class);
+        awaitTwoWaitingInstances();
+        old.close();
+        Apps.await("the take-over", () -> runs.size() == 1);
     }
 
     @Test
