@@ -127,7 +127,7 @@ class ListenerPromisesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, false", "0.03, true"})
+    @CsvSource({"0, false", "0.1, true"})
     void onlyLostMessagesAreReportedAndNotLateOrDoubledOnes(double loss, boolean isMissed) {
         three = new SimulatedNodes(Memory.REPLICATED);
         listen(0);
