@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +46,7 @@ final class UnfinishedTicks implements SchedulingConfigurer {
     private static final Logger LOG = LoggerFactory.getLogger(RunOnce.class);
     private static final Duration LONGEST_WAIT = Duration.ofDays(366);
     private static final long OUTAGE_PAUSE_MILLIS = 1_000;
+    private static final long REWRITE_MILLIS = 3_000;
 
     /**
      * How long one instance has to get the job's lock before the next one tries. The next one can then step in if this
@@ -141,12 +141,13 @@ final class UnfinishedTicks implements SchedulingConfigurer {
     @SuppressWarnings("try") // the turn only has to be held
     private void awaitTurn(ScheduledJob job, long tick, Runnable call) throws InterruptedException {
         LockService locks = node.get().locks();
+        boolean hasBegun = false;
         while (job.tick(clock.millis()) == tick) {
             try {
-                // A hand-over deletes and rewrites the count of attempts while it holds the lock.
-                if (!locks.administration().status(job.name()).holders().isEmpty() || hasBegun(locks, job, tick)) {
+                hasBegun = hasBegun || hasBegun(locks, job, tick);
+                if (hasBegun) {
                     try (LockHandle turn = locks.lock(job.name() + "#sinkron:take-over", LockRequest.MAX_WAIT)) {
-                        if (isUnfinishedWhenFree(locks, job, tick)) {
+                        if (awaitFreeLock(locks, job, tick)) {
                             call.run();
                             Thread.sleep(HEAD_START_MILLIS);
                         }
@@ -162,22 +163,28 @@ final class UnfinishedTicks implements SchedulingConfigurer {
         }
     }
 
-    /** Waits until no instance runs the job, and returns whether the tick has begun and not ended. */
-    private static boolean isUnfinishedWhenFree(LockService locks, ScheduledJob job, long tick) {
-        AtomicBoolean isUnfinished = new AtomicBoolean();
-        try {
-            locks.runUntilDone(LockRequest.exclusive(job.name()).maxWait(LONGEST_WAIT), tick, lock -> {
-                isUnfinished.set(hasBegun(locks, job, tick));
-                throw new CancellationException();
-            });
-        } catch (CancellationException expected) {
-            // The exception has left the tick unused.
+    /** Looks twice if the job's lock is held, because a hand-over deletes the count of attempts and rewrites it. */
+    private static boolean hasBegun(LockService locks, ScheduledJob job, long tick) throws InterruptedException {
+        JobAttempts attempts = job.attempts().orElseThrow();
+        boolean isHeld = !locks.administration().status(job.name()).holders().isEmpty();
+        boolean isCounted = attempts.hasBegun(locks, tick);
+        if (isCounted || !isHeld) {
+            return isCounted;
         }
-        return isUnfinished.get();
+        Thread.sleep(REWRITE_MILLIS);
+        return attempts.hasBegun(locks, tick);
     }
 
-    private static boolean hasBegun(LockService locks, ScheduledJob job, long tick) {
-        return job.attempts().orElseThrow().hasBegun(locks, tick);
+    /** Returns true when no instance runs the tick; false if it is over. */
+    private static boolean awaitFreeLock(LockService locks, ScheduledJob job, long tick) {
+        try {
+            // The exception leaves the tick unused.
+            return locks.runUntilDone(LockRequest.exclusive(job.name()).maxWait(LONGEST_WAIT), tick, lock -> {
+                throw new CancellationException();
+            });
+        } catch (CancellationException granted) {
+            return true;
+        }
     }
 
     /** An application can keep an instance free of jobs by removing or cancelling Spring's tasks. */

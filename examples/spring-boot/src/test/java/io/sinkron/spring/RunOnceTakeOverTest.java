@@ -39,6 +39,8 @@ import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 /** What a deployment does to a daily {@link RunOnce#untilDone} job whose latest tick was due an hour ago. */
 @Timeout(120)
 class RunOnceTakeOverTest {
+    private static final String COUNT = "invoices#attempts";
+
     private final Sinkron node = Sinkron.inMemory();
     private final LocalTime due = LocalTime.now(ZoneOffset.UTC).minusHours(1);
     private final List<ConfigurableApplicationContext> apps = new ArrayList<>();
@@ -169,12 +171,21 @@ class RunOnceTakeOverTest {
                         == 2);
     }
 
+    private static Stream<Thread> takeOverThreads() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().equals("sinkron-take-over-invoices"));
+    }
+
+    private static boolean isSleeping(Thread thread) {
+        return Stream.of(thread.getStackTrace())
+                .anyMatch(frame -> frame.getMethodName().equals("sleep"));
+    }
+
     /** Returns when every instance has decided, and this instance's schedulers have run what it has given them. */
     private static void awaitDecision(ConfigurableApplicationContext app) {
         Apps.await(
                 "no instance waits to take over",
-                () -> Thread.getAllStackTraces().keySet().stream()
-                        .noneMatch(thread -> thread.getName().equals("sinkron-take-over-invoices")));
+                () -> takeOverThreads().findAny().isEmpty());
         onScheduler(app, () -> {}).join();
         app.getBean(ThreadPoolTaskScheduler.class).submitCompletable(() -> {}).join();
     }
@@ -249,16 +260,32 @@ class RunOnceTakeOverTest {
     @Test
     void anInstanceThatStartsWhileAHandOverRewritesTheCountTakesOver() {
         beginTick().close();
-        var administration = node.locks().administration();
-        long count =
-                administration.ticks("invoices#attempts", "", 1).ticks().get(0).tick();
+        var locks = node.locks();
+        long count = locks.administration().ticks(COUNT, "", 1).ticks().get(0).tick();
+        ConfigurableApplicationContext app;
+        try (LockHandle old = locks.lock(LockRequest.exclusive("invoices").owner("old"))) {
+            locks.administration().forgetTick(COUNT);
+            app = startNew(Scheduling.class, Invoices.class);
+            Apps.await(
+                    "the new instance has found no count",
+                    () -> takeOverThreads().allMatch(RunOnceTakeOverTest::isSleeping));
+            assertTrue(locks.runOnce(LockRequest.exclusive(COUNT), count, lock -> {}));
+            assertTrue(old.isValid());
+        }
+        awaitDecision(app);
+        assertEquals(List.of("jobs-1"), runs);
+    }
+
+    /** Release 0.5.0 deletes the count when it hands a first attempt over. */
+    @Test
+    void aWaitingInstanceTakesOverEvenIfTheCountIsDeleted() {
+        beginTick().close();
         ConfigurableApplicationContext app;
         try (LockHandle old =
                 node.locks().lock(LockRequest.exclusive("invoices").owner("old"))) {
-            administration.forgetTick("invoices#attempts");
             app = startNew(Scheduling.class, Invoices.class);
             Apps.await("the new instance waits", () -> waiters() == 1);
-            assertTrue(node.locks().runOnce(LockRequest.exclusive("invoices#attempts"), count, lock -> {}));
+            node.locks().administration().forgetTick(COUNT);
             assertTrue(old.isValid());
         }
         awaitDecision(app);
@@ -266,16 +293,11 @@ class RunOnceTakeOverTest {
     }
 
     @Test
-    void aHeldLockAloneDoesNotMakeATickUnfinished() {
-        ConfigurableApplicationContext app;
-        try (LockHandle other =
-                node.locks().lock(LockRequest.exclusive("invoices").owner("other"))) {
-            app = startNew(Scheduling.class, Invoices.class);
-            Apps.await("the new instance waits", () -> waiters() == 1);
-            assertTrue(other.isValid());
-        }
-        awaitDecision(app);
+    void anInstanceWithAMovedScheduleDoesNotWaitForTheRunningJob() {
+        beginTick();
+        awaitDecision(startNew(Scheduling.class, Invoices.class, cron(due.minusMinutes(30))));
         assertEquals(List.of(), runs);
+        assertEquals(List.of(), node.cluster().findings());
     }
 
     @Test
