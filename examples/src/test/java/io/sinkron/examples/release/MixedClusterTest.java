@@ -79,9 +79,14 @@ class MixedClusterTest {
             old.kill();
             Contents.await(() -> first.cluster().isReady()
                     && first.cluster().status().active().members().size() == 2);
-            String refusal = assertThrows(UnavailableException.class, first.cluster()::upgrade)
-                    .getMessage();
-            assertTrue(refusal.contains("member old is down"), refusal);
+            if (release.level() < FeatureLevel.HIGHEST) {
+                String refusal = assertThrows(UnavailableException.class, first.cluster()::upgrade)
+                        .getMessage();
+                assertTrue(refusal.contains("member old is down"), refusal);
+            } else {
+                // There is no level to raise, so a member that is down is no obstacle.
+                first.cluster().upgrade();
+            }
             first.cluster().remove("old");
             Contents.await(() -> first.cluster().status().level() == FeatureLevel.HIGHEST);
         }
