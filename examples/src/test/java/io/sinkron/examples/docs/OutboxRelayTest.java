@@ -16,6 +16,7 @@ import io.sinkron.queue.MessageQueue;
 import io.sinkron.transport.inmemory.TestCluster;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.net.URI;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -140,6 +141,27 @@ class OutboxRelayTest {
         insert(database, "outages", "third ", 1);
         awaitEmpty(database);
         assertEquals(List.of("first 1", "second 1", "third 1"), drain("outages"));
+    }
+
+    /** The connection dies in the middle of a statement, where the pool's own checks can't notice it. */
+    @Test
+    void theRelayGivesUpAConnectionThatStopsAnswering() throws Exception {
+        String source = Manual.file("docs/examples/OutboxRelay.java");
+        String timeout = "NETWORK_TIMEOUT_MILLIS = 30_000;";
+        assertTrue(source.contains(timeout), "the page promises 30 seconds");
+        Class<?> impatient = Manual.load(source.replace(timeout, "NETWORK_TIMEOUT_MILLIS = 2_000;"));
+        Postgres database = database();
+        insert(database, "muted", "row ", 3);
+        int port = URI.create(database.url().substring("jdbc:".length())).getPort();
+
+        try (MutingProxy proxy = new MutingProxy(port, "DELETE FROM outbox")) {
+            HikariDataSource pool = pool(database);
+            pool.setJdbcUrl(database.url().replace(":" + port, ":" + proxy.port()));
+            started.push(Manual.call(impatient, "start", node, "muted", pool));
+            await("a deletion gets no answer", proxy::hasMuted);
+            awaitEmpty(database);
+        }
+        assertEquals(bodies("row ", 3), drain("muted"));
     }
 
     @Test
