@@ -8,6 +8,10 @@ import io.sinkron.Postgres;
 import io.sinkron.Sinkron;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -17,6 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.io.DefaultResourceLoader;
+import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
@@ -134,5 +139,65 @@ class JpaFencingRecipeTest {
         database.execute("UPDATE account SET lock_token = " + Long.MAX_VALUE);
         assertThrows(IllegalStateException.class, () -> credit(10));
         assertEquals(120, balance());
+    }
+
+    /** The page's entity gets a version, and a field that other code edits without the lock. */
+    @Test
+    void withAVersionAnEditWithoutTheLockWritesBackNeitherAnOldBalanceNorAnOldToken() throws Exception {
+        Postgres versioned = Postgres.database();
+        versioned.execute(Manual.block(PAGE, "CREATE TABLE account")
+                + "ALTER TABLE account ADD owner text, ADD version bigint NOT NULL DEFAULT 0;"
+                + "INSERT INTO account (id, balance) VALUES (7, 100)");
+        Class<?> recipe = Manual.load(Manual.block(PAGE, "class Accounts")
+                .replace("long balance;", "long balance; String owner; @Version long version;")
+                .replaceFirst(
+                        "update account [^\"]*",
+                        Manual.block(PAGE, "update account a set a.token = :token,")
+                                .strip()));
+        ClassLoader loader = recipe.getClassLoader();
+        Class<?> entity = loader.loadClass(recipe.getName() + "$Account");
+        LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
+        factory.setResourceLoader(new DefaultResourceLoader(loader));
+        factory.setDataSource(new DriverManagerDataSource(versioned.url()));
+        factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+        factory.setManagedTypes(PersistenceManagedTypes.of(entity.getName()));
+        factory.afterPropertiesSet();
+        BeanFactoryPostProcessor loading = beans -> beans.setBeanClassLoader(loader);
+
+        try (EntityManagerFactory managers = factory.getObject();
+                var bank =
+                        Apps.start(node, loading, managers, JpaTransactionManager.class, Transactions.class, recipe)) {
+            EntityManager shared = SharedEntityManagerCreator.createSharedEntityManager(managers);
+            TransactionTemplate transaction = new TransactionTemplate(bank.getBean(JpaTransactionManager.class));
+            LongConsumer credit = cents -> ReflectionTestUtils.invokeMethod(bank.getBean(recipe), "credit", 7L, cents);
+            LongFunction<Object> loadBeforeACredit = cents -> {
+                Object loaded = shared.find(entity, 7L);
+                Apps.inThread(() -> {
+                            credit.accept(cents);
+                            return null;
+                        })
+                        .orTimeout(Apps.PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                        .join();
+                return loaded;
+            };
+
+            // A credit of 0 changes only the token.
+            for (long cents : List.of(20L, 0L)) {
+                assertThrows(
+                        OptimisticLockingFailureException.class,
+                        () -> transaction.executeWithoutResult(status ->
+                                ReflectionTestUtils.setField(loadBeforeACredit.apply(cents), "owner", "anna")),
+                        "an edit across a credit of " + cents);
+                assertEquals(120, versioned.number("SELECT balance FROM account"));
+            }
+
+            // The holder of the lock is failed neither by a stale copy nor by its own earlier credit.
+            transaction.executeWithoutResult(status -> {
+                var unused = loadBeforeACredit.apply(20);
+                credit.accept(10);
+                credit.accept(5);
+            });
+            assertEquals(155, versioned.number("SELECT balance FROM account"));
+        }
     }
 }
