@@ -180,6 +180,62 @@ class BankIT {
         }
     }
 
+    /** Kotlin compiles a function that returns a {@code Flow} to a plain method, so Java can declare one too. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void withoutTheBridgeToReactorAFlowFailsTheStartOfAListenerOrAJobAndALockWarns(int instance) throws Exception {
+        Path source = Files.writeString(directory.resolve("Flows.java"), """
+                import io.sinkron.spring.*;
+                import kotlinx.coroutines.flow.*;
+                import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+                import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+                import org.springframework.scheduling.annotation.Scheduled;
+
+                public class Flows {
+                    @ImportAutoConfiguration(SinkronAutoConfiguration.class)
+                    public static class Starter {}
+
+                    public static class Listener {
+                        @QueueListener("orders")
+                        public Flow<String> ship(String order) { return FlowKt.emptyFlow(); }
+                    }
+
+                    public static class Job {
+                        @RunOnce @Scheduled(fixedRate = 60_000)
+                        public Flow<String> report() { return FlowKt.emptyFlow(); }
+                    }
+
+                    public static class Locked {
+                        @WithLock("history")
+                        public Flow<String> history() { return FlowKt.emptyFlow(); }
+                    }
+
+                    public static void main(String[] arguments) {
+                        Thread.currentThread().setContextClassLoader(Flows.class.getClassLoader());
+                        for (Class<?> bean : new Class<?>[] {Listener.class, Job.class, Locked.class}) {
+                            try (var app = new AnnotationConfigApplicationContext(bean, Starter.class)) {
+                                System.out.println(bean.getSimpleName() + ": started");
+                            } catch (RuntimeException refused) {
+                                System.out.println(bean.getSimpleName() + ": " + refused.getMessage());
+                            }
+                        }
+                    }
+                }""");
+        String path = classPath(instance).replace("kotlinx-coroutines-reactor", "absent");
+        try (Child app = Child.java("-cp", path, source.toString())) {
+            assertEquals(0, app.exitStatus(), app::toString);
+            String remedy = ": a Flow needs kotlinx-coroutines-reactor; add this library";
+            assertTrue(app.await("Listener:").endsWith("Listener.ship" + remedy), app::toString);
+            assertTrue(app.await("Job:").endsWith("Job.report" + remedy), app::toString);
+            assertEquals("started", app.await("Locked:"), app::toString);
+            assertTrue(
+                    app.toString()
+                            .contains("Locked.history: the lock is released before the Flow is collected. Add"
+                                    + " kotlinx-coroutines-reactor"),
+                    app::toString);
+        }
+    }
+
     @Test
     void aSuspendingListenerThatThrowsGetsItsMessageAgain() {
         var gifts = client.queue("gifts", Codec.utf8());

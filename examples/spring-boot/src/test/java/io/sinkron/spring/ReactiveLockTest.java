@@ -389,6 +389,51 @@ class ReactiveLockTest {
         assertEquals("4 done, 1 at a time", runs.toString());
     }
 
+    /** The test reads the requests, because a busy machine would blur the time at which the call gives up. */
+    @Test
+    void theWaitsForTheTurnAndForTheLockShareOneMaxWait() throws InterruptedException {
+        List<Duration> waits = new CopyOnWriteArrayList<>();
+        LockService recording = (LockService) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {LockService.class}, (proxy, method, arguments) -> {
+                    waits.add(((LockRequest) arguments[0]).maxWait());
+                    return method.invoke(node.locks(), arguments);
+                });
+        Duration maxWait = Duration.ofMinutes(5);
+        Mono<?> second = (Mono<?>) LockedSubscription.result(
+                new Invocation(null, ResultKind.MONO, CurrentLock::proceedWithoutLock),
+                () -> recording,
+                () -> LockRequest.exclusive("a").maxWait(maxWait),
+                request -> Observation.NOOP);
+        Sinks.Empty<Void> secondBegins = Sinks.empty();
+        Sinks.Empty<Void> firstGivesUp = Sinks.empty();
+        Duration turnTaken = Duration.ofMillis(200);
+        long beganNanos = System.nanoTime();
+
+        try (LockHandle held = node.locks().lock(LockRequest.exclusive("a"))) {
+            Disposable caller = bank.inTransaction(() -> Mono.when(
+                            locked.one(held.name(), ReactiveLockTest::done).takeUntilOther(firstGivesUp.asMono()),
+                            secondBegins.asMono().then(second)))
+                    .subscribe();
+            try {
+                Apps.await(
+                        "the first call has the turn",
+                        () -> status("a").waiters().size() == 1);
+                secondBegins.tryEmitEmpty();
+                Apps.await("the second call waits for the turn", () -> !waits.isEmpty());
+                Thread.sleep(turnTaken.toMillis());
+                firstGivesUp.tryEmitEmpty();
+                Apps.await("the second call waits for the lock", () -> waits.size() == 2);
+            } finally {
+                caller.dispose();
+            }
+            Apps.await("both calls have left", () -> status("a").waiters().isEmpty());
+        }
+        assertEquals(maxWait, waits.get(0));
+        Duration deducted = maxWait.minus(waits.get(1));
+        assertTrue(deducted.compareTo(turnTaken) >= 0, waits::toString);
+        assertTrue(deducted.toNanos() <= System.nanoTime() - beganNanos, waits::toString);
+    }
+
     @Test
     void concurrentCallsWithinAnotherLockExcludeEachOther() {
         Overlap runs = new Overlap();
