@@ -73,6 +73,11 @@
     <!-- Modules whose slow tests mostly wait run more of them side by side. -->
     <test.forks>2</test.forks>
     <test.forks.slow>2</test.forks.slow>
+    <!-- A JVM that runs a module's tests for longer than this writes a thread dump and is killed. JUnit's own timeouts
+         only interrupt a test, which doesn't end a join(). 0 means no limit. -->
+    <test.timeout.seconds>1800</test.timeout.seconds>
+    <!-- The same limit for the build of each sample project in src/it, including its downloads. -->
+    <invoker.timeoutInSeconds>900</invoker.timeoutInSeconds>
     <!-- The first tier: the tests without a tag. The profiles "slow" and "long" are the other two. -->
     <test.included/>
     <test.excluded>slow,long</test.excluded>
@@ -426,6 +431,7 @@
           <configuration>
             <forkCount>${test.forks}</forkCount>
             <reuseForks>true</reuseForks>
+            <forkedProcessTimeoutInSeconds>${test.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <useModulePath>false</useModulePath>
             <argLine>${test.jvm} -XX:TieredStopAtLevel=${test.compiler.level}</argLine>
             <includes>
@@ -815,6 +821,7 @@
       </activation>
       <properties>
         <test.excluded>long</test.excluded>
+        <test.timeout.seconds>0</test.timeout.seconds>
         <test.quiet>false</test.quiet>
         <test.quiet.classes>false</test.quiet.classes>
         <test.compiler.level>${test.compiler.level.slow}</test.compiler.level>
@@ -826,6 +833,7 @@
       <id>long</id>
       <properties>
         <test.excluded/>
+        <test.timeout.seconds>14400</test.timeout.seconds>
         <test.quiet.classes>false</test.quiet.classes>
         <test.compiler.level>${test.compiler.level.slow}</test.compiler.level>
         <slow.phase>verify</slow.phase>
@@ -859,6 +867,7 @@
       <id>fuzz</id>
       <properties>
         <fuzz.seconds>60</fuzz.seconds>
+        <test.timeout.seconds>0</test.timeout.seconds>
         <test.excluded>long</test.excluded>
         <test.quiet>false</test.quiet>
       </properties>
