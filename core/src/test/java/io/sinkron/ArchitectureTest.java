@@ -215,6 +215,11 @@ class ArchitectureTest {
         assertEquals(List.of(), graph.circles());
     }
 
+    @Test
+    void noTwoThreadsCanDeadlockWhileTheyInitializeClasses() {
+        assertEquals(List.of(), InitializationCycles.in(CORE));
+    }
+
     private static String file(JavaClass type) {
         JavaClass top = type.getBaseComponentType();
         while (top.getEnclosingClass().isPresent()) {

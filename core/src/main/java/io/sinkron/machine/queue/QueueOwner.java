@@ -621,7 +621,7 @@ final class QueueOwner {
         if (answer instanceof QueueAnswer.Counted counted) {
             counted.settings()
                     .deadLetter()
-                    .ifPresent(name -> state.send(new InternalRequest(name, QueueRequest.CREATE, null)));
+                    .ifPresent(name -> state.send(new InternalRequest(name, QueueRequest.create(), null)));
         }
     }
 

@@ -6,8 +6,13 @@ import io.sinkron.spi.QueueOp;
 
 /** A client's request to a queue, at any node. Immutable. */
 public sealed interface QueueRequest {
-    /** Creates a queue with the default settings, unless it exists. */
-    QueueRequest CREATE = new Operate(new QueueOp.Configure(QueueSettings.defaults(), true));
+    /**
+     * Returns the request that creates a queue with the default settings, unless it exists. As a constant, it would make
+     * the initializations of this interface and of {@link Operate} wait for each other.
+     */
+    static QueueRequest create() {
+        return new Operate(new QueueOp.Configure(QueueSettings.defaults(), true));
+    }
 
     /**
      * Whether the request certainly stores new messages and does nothing else. An enqueue with a client's key or dedup

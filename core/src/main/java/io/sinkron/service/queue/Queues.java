@@ -91,7 +91,7 @@ public final class Queues implements QueueService, ClientQueues {
      */
     private static CompletableFuture<QueueSettings> withDeadLetterQueue(Operation<?> call, QueueSettings settings) {
         return settings.deadLetter()
-                .map(name -> call.ask(to(name, QueueRequest.CREATE), call.leftNanos() / 2, anyAnswer -> settings))
+                .map(name -> call.ask(to(name, QueueRequest.create()), call.leftNanos() / 2, anyAnswer -> settings))
                 .orElseGet(() -> CompletableFuture.completedFuture(settings));
     }
 

@@ -201,7 +201,7 @@ class GateTest {
                         to(queue, new QueueOp.Drop()),
                         to(queue, new QueueOp.Pause(true)),
                         to(queue, new QueueOp.Redrive("billing:b", 1, 0, List.of())),
-                        to(queue, QueueRequest.CREATE)));
+                        to(queue, QueueRequest.create())));
     }
 
     private static List<Message> ofLine(Bytes line) {

@@ -71,7 +71,7 @@ class FewLibrariesTest {
             thread.start();
             assertEquals(
                     "hello under mails; JSON needs Jackson: add spring-boot-starter-json, or define a Codecs bean",
-                    run.get());
+                    run.get(3, TimeUnit.MINUTES));
         }
     }
 }
