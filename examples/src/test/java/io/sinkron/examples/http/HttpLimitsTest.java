@@ -245,7 +245,8 @@ class HttpLimitsTest extends ServerFixture {
             for (int i = 0; i < 1_000; i++) {
                 slow.add(new RawConnection(server.port()).send(text));
             }
-            eventually(() -> server.connections() == slow.size());
+            // The pages are a gigabyte in total, so this setup may take until the server cuts the first client off.
+            eventually(HttpLimits.DEFAULT.writeTime(), () -> server.connections() == slow.size());
             long began = System.nanoTime();
             try (RawConnection client = new RawConnection(server.port())) {
                 client.send(get("/a"));

@@ -115,7 +115,11 @@ abstract class ServerFixture {
     }
 
     static void eventually(BooleanSupplier condition) throws InterruptedException {
-        long end = System.nanoTime() + 10_000_000_000L;
+        eventually(Duration.ofSeconds(10), condition);
+    }
+
+    static void eventually(Duration patience, BooleanSupplier condition) throws InterruptedException {
+        long end = System.nanoTime() + patience.toNanos();
         while (!condition.getAsBoolean()) {
             assertTrue(System.nanoTime() - end < 0, "never happened");
             Thread.sleep(10);
