@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.ToLongFunction;
 
 /**
  * The leader's side of the view: grants node leases, notices silent and returning nodes, and decides which
@@ -193,6 +194,14 @@ public final class ViewKeeper {
         take(table.current(), table.current().epoch() == table.active().epoch(), now);
     }
 
+    /**
+     * Tells a new leader the latest start of each member whose commands the log has. That start may never have been in a
+     * view, but the commands of earlier starts are ignored all the same, so they must be renumbered and not admitted.
+     */
+    public void startsInLog(ToLongFunction<NodeId> latest) {
+        group.forEach(node -> latestStarts.merge(node, latest.applyAsLong(node), Math::max));
+    }
+
     /** Ends the leadership: no lease is granted and no command proposed any more. */
     public void leaderStopped() {
         leading = false;
@@ -280,8 +289,8 @@ public final class ViewKeeper {
     }
 
     /**
-     * Returns the latest start of a node that was in a view. The table ignores earlier starts, so proposing them would
-     * only waste epochs.
+     * Returns the latest start of a node that was in a view or is {@linkplain #startsInLog in the log}. The state ignores
+     * earlier starts, so proposing them would only waste epochs.
      */
     private long latestInView(NodeId node) {
         return latestStarts.getOrDefault(node, 0L);

@@ -78,6 +78,7 @@ public final class LeaderDuties {
             // planted: early-01
             long alone = earlierQuorumEnd - now > 0 ? earlierQuorumEnd : now;
             views.leaderStarted(state.view().snapshot(), alone, now);
+            views.startsInLog(state.answers()::incarnation);
             confirmations.leaderStarted(term, state, sessions, alone, now);
             nextPassNanos = now;
             nextForgetNanos = now;
