@@ -123,8 +123,7 @@ public final class SteppedThreads implements AutoCloseable {
     private SteppedThread released() {
         for (Iterator<SteppedThread> each = waitingOutside.iterator(); each.hasNext(); ) {
             SteppedThread thread = each.next();
-            if (!isWaitingForFuture(thread)
-                    || LockSupport.getBlocker(thread) instanceof ManagedBlocker future && future.isReleasable()) {
+            if (!isWaitingForFuture(thread)) {
                 each.remove();
                 return thread;
             }
@@ -132,8 +131,14 @@ public final class SteppedThreads implements AutoCloseable {
         return null;
     }
 
+    /**
+     * A thread whose future is done stays parked until the operating system runs it. It must not count as waiting, or it
+     * could lose its turn just as it begins to run.
+     */
     private static boolean isWaitingForFuture(Thread thread) {
-        return thread.getState() == Thread.State.WAITING && LockSupport.getBlocker(thread) instanceof ManagedBlocker;
+        return thread.getState() == Thread.State.WAITING
+                && LockSupport.getBlocker(thread) instanceof ManagedBlocker future
+                && !future.isReleasable();
     }
 
     /** The main thread waits for its turn, and watches the one that has it. */
