@@ -43,7 +43,8 @@ class RollingUpgradeTest {
     }
 
     @Test
-    void nothingIsLostWhenTheFeatureLevelRises() throws Exception {
+    @Tag("long")
+    void nothingIsLostWhenTheRulesOfQueuesChange() throws Exception {
         rollOutTwice(Release.V0_4_0, List.of());
     }
 
