@@ -5,6 +5,7 @@ import io.sinkron.IndeterminateException;
 import io.sinkron.Refusal;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.runtime.Waits;
 import io.sinkron.service.Calls;
 import io.sinkron.service.Request;
 import java.util.concurrent.CompletableFuture;
@@ -45,9 +46,9 @@ final class FinishedTick {
             throw unknown();
         }
         lock.close();
-        if (outcome.join() == Outcome.LOST) {
+        if (Waits.join(outcome) == Outcome.LOST) {
             throw Claims.lost(lock.name(), "the tick " + tick + " is not done, and its job may run again");
-        } else if (outcome.join() == Outcome.UNKNOWN) {
+        } else if (Waits.join(outcome) == Outcome.UNKNOWN) {
             throw unknown();
         }
     }

@@ -7,6 +7,7 @@ import io.sinkron.lock.LockStatus.Holder;
 import io.sinkron.lock.LockStatus.Waiter;
 import io.sinkron.machine.lock.LockAnswer.LockView;
 import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.runtime.Waits;
 import io.sinkron.service.Calls;
 import io.sinkron.service.Operation;
 import io.sinkron.service.Refusals;
@@ -82,7 +83,7 @@ public final class Turn {
 
     /** Keeps the granted turn for its length, and releases its lock. */
     public void use() {
-        var unused = acquire.end().join().closeAsync();
+        var unused = Waits.join(acquire.end()).closeAsync();
     }
 
     /** Leaves the line, or lets the next turn begin at once. Not after {@link #use}. */

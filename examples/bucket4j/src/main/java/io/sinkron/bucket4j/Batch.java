@@ -58,7 +58,7 @@ final class Batch {
                     lifeMillis = life;
                 }
                 ends.add(end);
-            } catch (RuntimeException failed) {
+            } catch (Exception failed) {
                 ends.add(call.failing(failed));
             }
         }

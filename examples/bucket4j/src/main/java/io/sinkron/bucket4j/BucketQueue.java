@@ -10,6 +10,7 @@ import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.cache.ReadMode;
 import io.sinkron.runtime.AdapterFunction;
+import io.sinkron.runtime.Waits;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -141,7 +142,7 @@ final class BucketQueue<K> {
             CallOptions options =
                     CallOptions.DEFAULT.within(Duration.ofNanos(leftNanos).plusMillis(1));
             return lifeMillis == UNKNOWN ? read(options, latest) : write(options, latest);
-        } catch (RuntimeException refused) {
+        } catch (Exception refused) {
             return new Step(CompletableFuture.completedFuture(null), () -> fail(1, refused));
         }
     }
@@ -152,11 +153,11 @@ final class BucketQueue<K> {
         CompletableFuture<Optional<CacheEntry<byte[]>>> read = cache.getAsync(key, ReadMode.STRICT, options);
         return new Step(read, () -> {
             try {
-                Batch batch =
-                        rules.run(readers, read.join().map(CacheEntry::value).orElse(null));
+                Batch batch = rules.run(
+                        readers, Waits.join(read).map(CacheEntry::value).orElse(null));
                 expect(batch);
                 return batch.changed == null ? finish(batch) : List.of();
-            } catch (RuntimeException | Error failed) {
+            } catch (Throwable failed) {
                 return fail(1, cause(failed));
             }
         });
@@ -181,10 +182,10 @@ final class BucketQueue<K> {
                 options);
         return new Step(written, () -> {
             try {
-                Batch batch = madeBy(runs, written.join());
+                Batch batch = madeBy(runs, Waits.join(written));
                 expect(batch);
                 return finish(batch);
-            } catch (RuntimeException | Error failed) {
+            } catch (Throwable failed) {
                 return failed(cause(failed), runs);
             }
         });

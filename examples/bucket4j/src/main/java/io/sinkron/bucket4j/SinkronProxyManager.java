@@ -13,6 +13,7 @@ import io.sinkron.Refusal;
 import io.sinkron.UnavailableException;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.ReadMode;
+import io.sinkron.runtime.Waits;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -93,7 +94,7 @@ public final class SinkronProxyManager<K> extends AbstractCompareAndSwapBasedPro
             queues.call(key, call);
         }
         try {
-            return call.result.join();
+            return Waits.join(call.result);
         } catch (CompletionException failed) {
             throw failed.getCause() instanceof RuntimeException cause ? cause : failed;
         }
@@ -107,7 +108,7 @@ public final class SinkronProxyManager<K> extends AbstractCompareAndSwapBasedPro
                 queues.begin(key, call);
             }
             return call.result;
-        } catch (RuntimeException refused) {
+        } catch (Exception refused) {
             return CompletableFuture.failedFuture(refused);
         }
     }

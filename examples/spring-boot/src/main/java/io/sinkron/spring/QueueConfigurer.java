@@ -12,9 +12,9 @@ import io.sinkron.UnavailableException;
 import io.sinkron.common.Rights;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueSettings;
+import io.sinkron.runtime.SystemPlatform;
 import io.sinkron.spring.support.Futures;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,8 +74,7 @@ final class QueueConfigurer {
             Throwable cause = Futures.cause(failure);
             if (cause instanceof IndeterminateException
                     || (cause instanceof UnavailableException away && away.isRetryable())) {
-                CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS)
-                        .execute(() -> configureLater(queue, settings));
+                SystemPlatform.runLater(Duration.ofMillis(200), () -> configureLater(queue, settings));
             } else {
                 LOG.warn("The queue '{}' didn't get its settings: {}", queue.name(), cause.getMessage());
             }

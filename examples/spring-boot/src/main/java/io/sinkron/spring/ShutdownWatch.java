@@ -1,9 +1,8 @@
 package io.sinkron.spring;
 
+import io.sinkron.runtime.Interrupter;
+import io.sinkron.runtime.SystemPlatform;
 import java.time.Duration;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 
@@ -16,33 +15,38 @@ final class ShutdownWatch {
     /** No wait is ended sooner, so that a job still gets a free lock for its next attempt during the shutdown. */
     static final Duration GRANT_TIME = Duration.ofSeconds(1);
 
-    private static final long CHECK_MILLIS = 200;
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
 
-    private final Thread thread = Thread.currentThread();
-    private final Future<?> checks;
+    private final Interrupter waiting = new Interrupter(SystemPlatform.shared());
+    private final BooleanSupplier isClosing;
+    private Runnable cancelCheck = () -> {};
     private boolean hasEnded;
-    private boolean hasInterrupted;
 
-    ShutdownWatch(ScheduledExecutorService timer, BooleanSupplier isClosing) {
-        checks = timer.scheduleWithFixedDelay(
-                () -> check(isClosing), GRANT_TIME.toMillis(), CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    ShutdownWatch(BooleanSupplier isClosing) {
+        this.isClosing = isClosing;
+        checkAfter(GRANT_TIME);
     }
 
-    private synchronized void check(BooleanSupplier isClosing) {
-        if (!hasEnded && !hasInterrupted && isClosing.getAsBoolean()) {
-            hasInterrupted = true;
-            thread.interrupt();
+    private synchronized void checkAfter(Duration delay) {
+        if (!hasEnded) {
+            cancelCheck = SystemPlatform.shared().after(delay.toNanos(), this::check);
+        }
+    }
+
+    private void check() {
+        if (isClosing.getAsBoolean()) {
+            waiting.interrupt();
+        } else {
+            checkAfter(CHECK_INTERVAL);
         }
     }
 
     /** Ends the watch on the waiting thread, and clears its interrupt. The first call returns whether there was one. */
-    synchronized boolean end() {
-        boolean mustClear = !hasEnded && hasInterrupted;
-        hasEnded = true;
-        checks.cancel(false);
-        if (mustClear) {
-            Thread.interrupted();
+    boolean end() {
+        synchronized (this) {
+            hasEnded = true;
+            cancelCheck.run();
         }
-        return mustClear;
+        return waiting.endAndClear();
     }
 }

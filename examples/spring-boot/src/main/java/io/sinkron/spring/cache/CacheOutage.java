@@ -2,13 +2,13 @@ package io.sinkron.spring.cache;
 
 import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
+import io.sinkron.runtime.SystemPlatform;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -26,7 +26,7 @@ final class CacheOutage {
     static final int MAX_MISSED_KEYS = 1_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(CacheOutage.class);
-    private static final Executor LATER = CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS);
+    private static final Duration RECOVERY_PAUSE = Duration.ofMillis(200);
 
     private final Sinkron node;
     private final CompletableFuture<Void> stopped;
@@ -84,7 +84,7 @@ final class CacheOutage {
             LOG.warn(
                     "Cache '{}' can't reach the cluster; its methods run without the cache until the cluster is available",
                     cache);
-            LATER.execute(this::recover);
+            SystemPlatform.runLater(RECOVERY_PAUSE, this::recover);
         }
     }
 
@@ -104,7 +104,7 @@ final class CacheOutage {
         if (stopped.isDone()) {
             giveUp();
         } else if (!node.cluster().isReady(ServiceKind.CACHES)) {
-            LATER.execute(this::recover);
+            SystemPlatform.runLater(RECOVERY_PAUSE, this::recover);
         } else {
             var unused = CompletableFuture.completedFuture(null)
                     .thenCompose(begun -> probe.get())
@@ -135,7 +135,7 @@ final class CacheOutage {
             isBehind = false;
             LOG.info("Cache '{}' is in use again, and has applied the evictions that it missed", cache);
         } else {
-            LATER.execute(this::recover);
+            SystemPlatform.runLater(RECOVERY_PAUSE, this::recover);
         }
     }
 

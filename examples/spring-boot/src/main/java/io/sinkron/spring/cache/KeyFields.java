@@ -96,7 +96,7 @@ final class KeyFields implements KeyText.Parts {
     private static @Nullable String tryToDescribe(Object part, boolean isExact) {
         try {
             return new KeyFields(isExact).write(part);
-        } catch (RuntimeException | StackOverflowError | LinkageError undescribable) {
+        } catch (Exception | StackOverflowError | LinkageError undescribable) {
             return null;
         }
     }
@@ -163,7 +163,7 @@ final class KeyFields implements KeyText.Parts {
         fields.forEach(field -> ReflectionUtils.setField(field, copy, ValueFields.read(field, part)));
         try {
             return part.equals(copy);
-        } catch (RuntimeException | AssertionError needsField) {
+        } catch (Exception | AssertionError needsField) {
             return false;
         }
     }

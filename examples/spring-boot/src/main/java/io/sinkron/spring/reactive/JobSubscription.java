@@ -2,6 +2,9 @@ package io.sinkron.spring.reactive;
 
 import io.micrometer.observation.Observation;
 import io.sinkron.lock.LockHandle;
+import io.sinkron.runtime.Interrupter;
+import io.sinkron.runtime.SystemPlatform;
+import io.sinkron.runtime.Waits;
 import io.sinkron.spring.support.Futures;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -22,6 +25,7 @@ public final class JobSubscription {
     private final FluxSink<Object> sink;
     private final @Nullable Scope callersTransaction;
     private final String owner = Scope.newId();
+    private @Nullable Interrupter interrupter;
 
     /** The blocking part of one call of a job. */
     public interface Call {
@@ -55,8 +59,9 @@ public final class JobSubscription {
     private void start(String job, Call call) {
         Thread thread = new Thread(() -> run(call), "sinkron-job-" + job);
         thread.setDaemon(true);
-        thread.start();
-        sink.onCancel(thread::interrupt);
+        interrupter = new Interrupter(SystemPlatform.shared(), thread);
+        sink.onCancel(interrupter::interrupt);
+        SystemPlatform.shared().start(thread);
     }
 
     private void run(Call call) {
@@ -98,7 +103,7 @@ public final class JobSubscription {
      * @throws InterruptedException after a cancel
      */
     public void attempt(LockHandle lock, UnaryOperator<LockHandle> nested, Observation observation) throws Throwable {
-        if (sink.isCancelled()) {
+        if (takeCancel()) {
             throw cancelled();
         }
         CompletableFuture<Void> idle = new CompletableFuture<>();
@@ -114,7 +119,7 @@ public final class JobSubscription {
                     .contextWrite(context -> context.putAll(sink.contextView()).put(Results.OBSERVATION, observation))
                     .then()
                     .toFuture();
-            if (sink.isCancelled()) {
+            if (takeCancel()) {
                 // The method's body has run on this thread, and may have cleared the interrupt.
                 Thread.currentThread().interrupt();
             }
@@ -123,8 +128,18 @@ public final class JobSubscription {
             throw sink.isCancelled() ? cancelled() : interrupted;
         } finally {
             // After a cancel, a transaction may still be ending.
-            call.leave().thenCompose(none -> idle).join();
+            Waits.join(call.leave().thenCompose(none -> idle));
+            takeCancel();
         }
+    }
+
+    /** Returns whether the job is cancelled. If so, the cancel's interrupt can't hit the hand-over that follows. */
+    private boolean takeCancel() {
+        boolean isCancelled = sink.isCancelled();
+        if (isCancelled && interrupter != null) {
+            interrupter.end();
+        }
+        return isCancelled;
     }
 
     private static InterruptedException cancelled() {

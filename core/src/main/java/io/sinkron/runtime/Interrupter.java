@@ -1,0 +1,156 @@
+package io.sinkron.runtime;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Interrupts one task without blocking the caller, and keeps the interrupt away from the thread's next task.
+ *
+ * <p>{@link Thread#interrupt} closes the channel that the thread is reading, and that can take as long as the read
+ * itself. A separate thread therefore delivers the interrupt. A task occupies at most one such thread. Thread-safe.
+ */
+@NullMarked
+public final class Interrupter {
+    private static final Logger LOG = LoggerFactory.getLogger(Interrupter.class);
+
+    /** {@link #end} waits in several steps, so that one pause of the process can't use up its time. */
+    private static final int END_STEPS = 10;
+
+    private static final long END_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** The delivery for which this thread has stopped waiting. */
+    private static final ThreadLocal<@Nullable CompletableFuture<Void>> OVERDUE = new ThreadLocal<>();
+
+    private final Platform platform;
+    private final Thread thread;
+
+    /** The interrupt that waits for its delivery. */
+    private @Nullable CompletableFuture<Void> requested;
+
+    /** The interrupt whose call of {@link Thread#interrupt} has not returned. */
+    private @Nullable CompletableFuture<Void> delivering;
+
+    private boolean wasInterrupted;
+    private boolean hasEnded;
+
+    /** Creates the interrupter of a task that the calling thread begins. That thread must call {@link #end}. */
+    public Interrupter(Platform platform) {
+        this(platform, Thread.currentThread());
+    }
+
+    /** Creates the interrupter of a thread's task. If that is the thread's last task, {@link #end} is optional. */
+    public Interrupter(Platform platform, Thread thread) {
+        this.platform = platform;
+        this.thread = thread;
+    }
+
+    /** Interrupts the task soon, unless it has ended. Never blocks, so the caller may hold a monitor. */
+    public void interrupt() {
+        synchronized (this) {
+            if (hasEnded) {
+                return;
+            }
+            wasInterrupted = true;
+            if (thread == Thread.currentThread()) {
+                thread.interrupt();
+                return;
+            }
+            if (requested != null) {
+                return;
+            }
+            requested = new CompletableFuture<>();
+            if (delivering != null) {
+                return;
+            }
+        }
+        platform.interruptPool().execute(this::deliver);
+    }
+
+    private void deliver() {
+        CompletableFuture<Void> delivery = nextDelivery();
+        while (delivery != null) {
+            try {
+                thread.interrupt();
+            } catch (Throwable failed) {
+                LOG.warn("Interrupting the thread {} has failed", thread.getName(), failed);
+            }
+            delivery.complete(null);
+            delivery = nextDelivery();
+        }
+    }
+
+    private synchronized @Nullable CompletableFuture<Void> nextDelivery() {
+        delivering = requested;
+        requested = null;
+        return delivering;
+    }
+
+    /** Completes when the interrupts so far have been delivered. That may never happen, so limit any wait for it. */
+    public synchronized CompletableFuture<Void> whenDelivered() {
+        CompletableFuture<Void> last = requested != null ? requested : delivering;
+        return last != null ? last : CompletableFuture.completedFuture(null);
+    }
+
+    /**
+     * Ends the task, on its own thread. The interrupt flag is then as if each interrupt had been delivered immediately.
+     * Further calls do nothing.
+     *
+     * <p>Waits up to a second for a delivery in progress, so the caller must not hold a monitor. The JDK sets the flag
+     * before it closes a channel, so a delivery that blocks for longer has already had its effect on the thread.
+     *
+     * @return whether this call has ended a task that was interrupted
+     */
+    public boolean end() {
+        CompletableFuture<Void> undelivered;
+        CompletableFuture<Void> inProgress;
+        synchronized (this) {
+            boolean isAffected = wasInterrupted && !hasEnded;
+            hasEnded = true;
+            if (!isAffected) {
+                return false;
+            }
+            undelivered = requested;
+            inProgress = delivering;
+            requested = null;
+        }
+        if (inProgress != null) {
+            await(inProgress);
+        }
+        if (undelivered != null) {
+            Thread.currentThread().interrupt();
+            undelivered.complete(null);
+        }
+        return true;
+    }
+
+    /** As {@link #end}, but clears the interrupt flag if the result is true. */
+    public boolean endAndClear() {
+        boolean isAffected = end();
+        if (isAffected) {
+            Thread.interrupted();
+        }
+        return isAffected;
+    }
+
+    private void await(CompletableFuture<Void> delivery) {
+        for (int step = 0; step < END_STEPS; step++) {
+            if (platform.awaitUninterruptibly(delivery, END_STEP_NANOS)) {
+                return;
+            }
+        }
+        OVERDUE.set(delivery);
+    }
+
+    /**
+     * Whether no interrupt of an ended task is still being delivered to the calling thread. A subclass of {@link Thread}
+     * may block before it sets the flag, so a pool of the application's threads replaces a thread that is not reusable.
+     */
+    public static boolean isThreadReusable() {
+        CompletableFuture<Void> delivery = OVERDUE.get();
+        return delivery == null || delivery.isDone();
+    }
+}

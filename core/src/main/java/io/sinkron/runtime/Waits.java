@@ -1,0 +1,120 @@
+package io.sinkron.runtime;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Waits for futures without running other tasks on the calling thread.
+ *
+ * <p>On a worker of the common pool, {@link CompletableFuture#join} and {@link CompletableFuture#get} run the pool's
+ * other tasks, which then share the caller's transaction and locks. They also throw in a pool that can add no thread.
+ * These waits take real time; services wait with {@link Platform#await}, so that they can be simulated.
+ */
+@NullMarked
+public final class Waits {
+    private Waits() {}
+
+    /** Returns and throws as {@link CompletableFuture#join} does. An interrupt doesn't end the wait, and stays set. */
+    public static <T extends @Nullable Object> T join(CompletableFuture<T> future) {
+        boolean isInterrupted = false;
+        while (mustAwait(future)) {
+            try {
+                await(future, Platform.FOREVER);
+            } catch (InterruptedException again) {
+                isInterrupted = true;
+            }
+        }
+        if (isInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return future.join();
+    }
+
+    /** Returns and throws as {@link CompletableFuture#get()} does. */
+    public static <T extends @Nullable Object> T get(CompletableFuture<T> future)
+            throws InterruptedException, ExecutionException {
+        if (mustAwait(future)) {
+            await(future, Platform.FOREVER);
+        }
+        return future.get();
+    }
+
+    /** The library's own futures wait safely, and then need no thread of the application's executor. */
+    private static boolean mustAwait(CompletableFuture<?> future) {
+        return !(future instanceof TrackedFuture) && !future.isDone();
+    }
+
+    /**
+     * Waits until a future is done, successfully or not, or the time is over.
+     *
+     * @param nanos how long to wait, or {@link Platform#FOREVER}
+     * @return whether the future is done
+     */
+    public static boolean await(CompletableFuture<?> future, long nanos) throws InterruptedException {
+        if (future.isDone()) {
+            return true;
+        }
+        CompletableFuture<Void> givenUp = new CompletableFuture<>();
+        Parking parking = new Parking(nanos);
+        // The end of anyOf removes this step from the future, for which a thread may wait any number of times.
+        var unused = CompletableFuture.anyOf(future, givenUp).whenComplete((value, error) -> parking.wake());
+        try {
+            ForkJoinPool.managedBlock(parking);
+        } catch (InterruptedException | RuntimeException | OutOfMemoryError noSubstitute) {
+            // The pool can't replace this thread, or is stopping.
+            parking.block();
+        }
+        if (future.isDone()) {
+            return true;
+        }
+        givenUp.complete(null);
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+        return false;
+    }
+
+    /** Parks the thread that created it until it is woken or interrupted, or the time is over. */
+    private static final class Parking implements ForkJoinPool.ManagedBlocker {
+        private final Thread thread = Thread.currentThread();
+        private final long beginNanos = SystemClock.nanos();
+        private final long nanos;
+        private volatile boolean isWoken;
+
+        Parking(long nanos) {
+            this.nanos = Math.max(0, nanos);
+        }
+
+        void wake() {
+            isWoken = true;
+            if (thread != Thread.currentThread()) {
+                LockSupport.unpark(thread);
+            }
+        }
+
+        private long leftNanos() {
+            return nanos - (SystemClock.nanos() - beginNanos);
+        }
+
+        @Override
+        public boolean isReleasable() {
+            return isWoken || thread.isInterrupted() || leftNanos() <= 0;
+        }
+
+        @Override
+        public boolean block() {
+            while (!isReleasable()) {
+                if (nanos == Platform.FOREVER) {
+                    LockSupport.park(this);
+                } else {
+                    LockSupport.parkNanos(this, leftNanos());
+                }
+            }
+            return true;
+        }
+    }
+}
