@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Effort;
 import io.sinkron.common.FeatureLevel;
+import io.sinkron.transport.inmemory.sim.SeedSweep;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -23,14 +23,18 @@ class CombinedQueuesTest {
     @Test
     void aFewSeedsKeepAllRules() {
         Long replayed = Long.getLong("sinkron.seed");
-        assertNoBreach(replayed == null ? LongStream.of(1, 2) : LongStream.of(replayed), new Coverage());
+        SeedSweep.run(
+                replayed == null ? LongStream.of(1, 2) : LongStream.of(replayed),
+                seed -> assertNoBreach(seed, new Coverage()));
     }
 
     @Test
     @Tag("slow")
     void everySeedKeepsAllRulesAndTogetherTheyUseEveryOptionAndCall() {
         Coverage coverage = new Coverage();
-        assertNoBreach(LongStream.range(Effort.firstSeed(), Effort.firstSeed() + SEEDS), coverage);
+        SeedSweep.run(
+                LongStream.range(Effort.firstSeed(), Effort.firstSeed() + SEEDS),
+                seed -> assertNoBreach(seed, coverage));
         assertEquals(Set.of(), coverage.missing(), "no seed has used these; draw them in Draws or CombinedRun");
     }
 
@@ -61,21 +65,7 @@ class CombinedQueuesTest {
                 .anyMatch(breaches -> breaches.containsKey(Rule.BUSY_KEYS_ARE_DELIVERED)));
     }
 
-    private static void assertNoBreach(LongStream seeds, Coverage coverage) {
-        List<String> failures = seeds.parallel()
-                .mapToObj(seed -> failureOf(seed, coverage))
-                .filter(failure -> !failure.isEmpty())
-                .toList();
-        assertEquals("", String.join("\n", failures));
-    }
-
-    private static String failureOf(long seed, Coverage coverage) {
-        String replay = "-Dtest=CombinedQueuesTest#aFewSeeds* -Dsinkron.seed=" + seed;
-        try {
-            Map<Rule, String> breaches = CombinedRun.breaches(seed, FeatureLevel.HIGHEST, coverage);
-            return breaches.isEmpty() ? "" : replay + ": " + breaches;
-        } catch (RuntimeException | AssertionError failure) {
-            throw new AssertionError(replay, failure);
-        }
+    private static void assertNoBreach(long seed, Coverage coverage) {
+        assertEquals(Map.of(), CombinedRun.breaches(seed, FeatureLevel.HIGHEST, coverage), "seed " + seed);
     }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Effort;
+import io.sinkron.transport.inmemory.sim.SeedSweep;
 import io.sinkron.transport.inmemory.sim.Simulation;
 import io.sinkron.transport.inmemory.sim.SimulationFailure;
 import io.sinkron.transport.inmemory.sim.SimulationReport;
@@ -69,9 +70,9 @@ class ApplicationsTest {
     @Tag("slow")
     void everySeedKeepsAllPromises() {
         Set<String> checked = ConcurrentHashMap.newKeySet();
-        LongStream.range(Effort.firstSeed(), Effort.firstSeed() + SEEDS)
-                .parallel()
-                .forEach(seed -> checked.addAll(run(seed).marks().keySet()));
+        SeedSweep.run(
+                LongStream.range(Effort.firstSeed(), Effort.firstSeed() + SEEDS),
+                seed -> checked.addAll(run(seed).marks().keySet()));
         if (SEEDS >= 100) {
             assertEquals(
                     List.of(),

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.sinkron.Effort;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.PutOptions;
+import io.sinkron.transport.inmemory.sim.SeedSweep;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
@@ -31,9 +32,7 @@ class CacheOptionsTest {
     @Test
     @Tag("slow")
     void everySeedKeepsThePromisesAndTheCosts() {
-        LongStream.range(Effort.firstSeed(), Effort.firstSeed() + SEEDS)
-                .parallel()
-                .forEach(ManyUsers::run);
+        SeedSweep.run(LongStream.range(Effort.firstSeed(), Effort.firstSeed() + SEEDS), ManyUsers::run);
     }
 
     @Test
@@ -43,7 +42,7 @@ class CacheOptionsTest {
         LongStream seeds = replayed == null
                 ? LongStream.range(Effort.firstSeed(), Effort.firstSeed() + SEEDS)
                 : LongStream.of(replayed);
-        seeds.parallel().forEach(FillingStore::run);
+        SeedSweep.run(seeds, FillingStore::run);
     }
 
     /** In this seed, many lines leave a client's table between two searches for their keys. */

@@ -77,7 +77,7 @@ class CacheMixTest {
     @MethodSource("kinds")
     void eachMixIsLinearizableAndEndsInOneValueEverywhere(CacheMix.Kind kind) {
         Marks marks = new Marks();
-        LongStream.range(0, 2L * SEEDS).parallel().forEach(number -> {
+        SeedSweep.run(LongStream.range(0, 2L * SEEDS), number -> {
             boolean isGentle = number % 2 == 0;
             SimulationReport report = Simulation.builder()
                     .seed(number)

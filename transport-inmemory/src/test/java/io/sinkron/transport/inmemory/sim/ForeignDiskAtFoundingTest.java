@@ -11,6 +11,7 @@ import io.sinkron.transport.inmemory.sim.world.NodeQuality;
 import io.sinkron.transport.inmemory.sim.world.StoreQuality;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,12 +35,12 @@ class ForeignDiskAtFoundingTest {
 
     @Test
     void foundersDoNotFollowADiskOfAnotherCluster() {
-        long mounted = LongStream.range(0, Effort.scale(10))
-                .parallel()
-                .map(seed -> run(seed).marks().getOrDefault("started on a disk of another cluster", 0L))
-                .sum();
+        LongAdder mounted = new LongAdder();
+        SeedSweep.run(
+                LongStream.range(0, Effort.scale(10)),
+                seed -> mounted.add(run(seed).marks().getOrDefault("started on a disk of another cluster", 0L)));
 
-        assertTrue(mounted > 0);
+        assertTrue(mounted.sum() > 0);
     }
 
     /** No node stays broken after the faults: a founder that has missed the first election counts as failed already. */

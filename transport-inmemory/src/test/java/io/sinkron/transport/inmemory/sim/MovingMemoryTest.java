@@ -32,7 +32,7 @@ class MovingMemoryTest {
     @Test
     void noReadIsOlderThanAnEarlierOne() {
         Marks marks = new Marks();
-        LongStream.range(0, SEEDS).parallel().forEach(seed -> {
+        SeedSweep.run(LongStream.range(0, SEEDS), seed -> {
             SimulationReport report = Simulation.builder()
                     .seed(seed)
                     .nodes(3)

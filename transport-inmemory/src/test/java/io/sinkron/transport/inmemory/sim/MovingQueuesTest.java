@@ -27,7 +27,7 @@ class MovingQueuesTest {
     @Test
     void noAcknowledgedMessageStaysBehind() {
         Marks marks = new Marks();
-        LongStream.range(0, SEEDS).parallel().forEach(seed -> {
+        SeedSweep.run(LongStream.range(0, SEEDS), seed -> {
             boolean isCalm = seed % 3 == 0;
             Faults faults = new Faults(
                     LinkQuality.PERFECT,

@@ -148,7 +148,7 @@ class SimulationTest {
     @Test
     @DisabledIfSystemProperty(named = "sinkron.seed", matches = ".*", disabledReason = "one seed alone is replayed")
     void aFewSeedsAreSafeUnderFaults() {
-        LongStream.range(FIRST_SEED + SEEDS, FIRST_SEED + SEEDS + 4).parallel().forEach(SimulationTest::run);
+        SeedSweep.run(LongStream.range(FIRST_SEED + SEEDS, FIRST_SEED + SEEDS + 4), SimulationTest::run);
     }
 
     // covers cache INV-1
@@ -157,7 +157,7 @@ class SimulationTest {
     @Tag("slow")
     @DisabledIfSystemProperty(named = "sinkron.seed", matches = ".*", disabledReason = "one seed alone is replayed")
     void everySeedIsSafeUnderFaultsAndServesAgainWhenHealed() {
-        LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS).parallel().forEach(SimulationTest::run);
+        SeedSweep.run(LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS), SimulationTest::run);
     }
 
     @Test
@@ -168,7 +168,7 @@ class SimulationTest {
         Marks marks = new Marks();
         AtomicLong events = new AtomicLong();
         AtomicLong virtualNanos = new AtomicLong();
-        LongStream.range(first, first + MANY_SEEDS).parallel().forEach(seed -> {
+        SeedSweep.run(LongStream.range(first, first + MANY_SEEDS), seed -> {
             SimulationReport report = run(seed);
             synchronized (marks) {
                 marks.addAll(report.marks());

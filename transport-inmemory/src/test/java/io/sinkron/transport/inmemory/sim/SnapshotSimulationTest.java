@@ -69,7 +69,7 @@ class SnapshotSimulationTest {
     @Test
     void nodesCatchUpBySnapshotsThatAreInterruptedAtAnyPiece() {
         Marks marks = new Marks();
-        LongStream.range(0, SEEDS).parallel().forEach(seed -> {
+        SeedSweep.run(LongStream.range(0, SEEDS), seed -> {
             SimulationReport report = Simulation.builder()
                     .seed(seed)
                     .nodes(3)

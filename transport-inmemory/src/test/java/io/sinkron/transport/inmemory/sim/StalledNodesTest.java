@@ -42,7 +42,7 @@ class StalledNodesTest {
     @Test
     void noCopyIsReadAndNoLeaseTakenForOverByATimeFromBeforeTheStall() {
         Marks marks = new Marks();
-        LongStream.range(0, SEEDS).parallel().forEach(seed -> {
+        SeedSweep.run(LongStream.range(0, SEEDS), seed -> {
             List<PlannedFault> stalls = stalls(new SeededRandom(seed).split("stalls"));
             SimulationReport report = Simulation.builder()
                     .seed(seed)

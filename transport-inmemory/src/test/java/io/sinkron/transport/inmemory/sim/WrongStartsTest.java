@@ -42,7 +42,7 @@ class WrongStartsTest {
     @Test
     void noMistakeAtAStartDividesAClusterOrLosesWhatWasAcknowledged() {
         Marks marks = new Marks();
-        LongStream.range(0, SEEDS).parallel().forEach(seed -> {
+        SeedSweep.run(LongStream.range(0, SEEDS), seed -> {
             SimulationReport report = Simulation.builder()
                     .seed(seed)
                     .nodes(seed % 2 == 0 ? 3 : 5)
