@@ -61,7 +61,13 @@ public final class LoanSamples {
                         new CacheRequest.Listen(Set.of("", "c")),
                         new CacheRequest.Sweep(CacheKeys.prefix("c", 1), CacheKeys.prefix("c", 7), "cursor"),
                         new CacheRequest.ListKeys(""),
-                        new CacheRequest.States(KEY))
+                        new CacheRequest.States(KEY),
+                        new CacheRequest.DirectPut(
+                                new CacheRequest.Put(KEY, VALUE, -1, 6, Durability.WRITE_THROUGH, Optional.empty()),
+                                false),
+                        new CacheRequest.DirectPut(
+                                new CacheRequest.Put(ENTRY, VALUE, 5, 6, Durability.BACKED_UP, Optional.empty()), true),
+                        new CacheRequest.Guarded(new CacheRequest.GetOrMark(ENTRY, VALUE, 6), DESCRIPTOR))
                 .forEach(request -> all.add(new LoanMessage.Ask(1, request, 2_000_000_000L, 4_096, false)));
         Stream.of(
                         new Change.Keep(),
@@ -103,7 +109,8 @@ public final class LoanSamples {
                         new CacheAnswer.States(
                                 KEY, NodeId.of("n1"), new TreeMap<>(Map.of(NodeId.of("n2"), LineState.M))),
                         new LoanMessage.TooLarge(5_000),
-                        new Refusal.StateFull(8))
+                        new Refusal.StateFull(8),
+                        new CacheAnswer.VersionMismatch(KEY, 5))
                 .forEach(answer -> all.add(new LoanMessage.Answered(1, answer, Optional.empty(), 7)));
         return all;
     }

@@ -12,11 +12,13 @@ import io.sinkron.Bytes;
 import io.sinkron.Refusal;
 import io.sinkron.cache.Durability;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.common.ClientVersion;
 import io.sinkron.formats.Fuzzer;
 import io.sinkron.formats.LoanSamples;
 import io.sinkron.machine.cache.CacheRequest.Claim;
 import io.sinkron.machine.cache.CacheRequest.Fulfil;
 import io.sinkron.machine.cache.CacheRequest.Get;
+import io.sinkron.machine.cache.CacheRequest.GetOrMark;
 import io.sinkron.machine.cache.CacheRequest.Guarded;
 import io.sinkron.machine.cache.CacheRequest.Sweep;
 import io.sinkron.machine.cache.CacheRequest.Update;
@@ -49,6 +51,11 @@ class ClientChecksTest {
         return new Update(key, (present, millis) -> change, Integer.MAX_VALUE, durability, Optional.empty());
     }
 
+    private static CacheRequest direct(Bytes key, String value, long ttlMillis) {
+        return new CacheRequest.DirectPut(
+                new CacheRequest.Put(key, Bytes.utf8(value), -1, ttlMillis, WRITE_THROUGH, Optional.empty()), false);
+    }
+
     static Stream<CacheRequest> forbidden() {
         byte[] badName = ENTRY.array().clone();
         badName[2] = (byte) 0xFF;
@@ -68,6 +75,15 @@ class ClientChecksTest {
                 update(Replica.KEY, new Change.NextGeneration("f"), WRITE_THROUGH),
                 update(Replica.KEY, new Change.Replace(Bytes.utf8("v".repeat(101)), 0), BACKED_UP),
                 update(ENTRY, new Change.Replace(Bytes.EMPTY, 0), BACKED_UP),
+                direct(DESCRIPTOR, "v", 0),
+                direct(ENTRY, "", 0),
+                direct(ENTRY, "v".repeat(101), 0),
+                direct(ENTRY, "v", Long.MAX_VALUE),
+                direct(CacheKeys.named("c", Long.MAX_VALUE, Replica.KEY), "v", 0),
+                new Guarded(direct(ENTRY, "v", 0), CacheKeys.generationKey("other")),
+                new GetOrMark(DESCRIPTOR, Bytes.utf8("v"), 0),
+                new GetOrMark(ENTRY, Bytes.EMPTY, 0),
+                new GetOrMark(ENTRY, Bytes.utf8("v"), Long.MAX_VALUE),
                 new Claim(DESCRIPTOR, 1, 0),
                 new Claim(Replica.KEY, Long.MAX_VALUE, 0),
                 new Fulfil(Replica.KEY, Bytes.utf8("v"), 1, Long.MAX_VALUE, BACKED_UP),
@@ -93,12 +109,12 @@ class ClientChecksTest {
         new Fuzzer(
                         "a member's cache",
                         LoanSamples.ofClient().stream()
-                                .map(sample -> wire.encode(sample, 1))
+                                .map(sample -> wire.encode(sample, ClientVersion.HIGHEST))
                                 .toList())
                 .refusing(MalformedMessageException.class)
                 .allocating(Long.MAX_VALUE / 2, 0)
                 .run(input -> {
-                    Message message = wire.decode(ByteBuffer.wrap(input), 1);
+                    Message message = wire.decode(ByteBuffer.wrap(input), ClientVersion.HIGHEST);
                     if (message instanceof LoanMessage.Decided decided) {
                         Update update = new Update(
                                 keys.get(turn[0]++ % 3), LoanMessage.AT_CLIENT, 100, WRITE_THROUGH, Optional.empty());

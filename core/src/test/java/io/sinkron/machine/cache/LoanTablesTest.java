@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
+import io.sinkron.cache.Durability;
 import io.sinkron.cache.LineState;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.View;
@@ -33,9 +34,18 @@ class LoanTablesTest {
     private static final long LEASE = Loans.MAX_LEASE_NANOS;
 
     private long now;
+    private long reservations;
 
     static Stream<Arguments> cellsOfClients() throws IOException {
         return TransitionTableTest.cells("| at a client ", 3, 8);
+    }
+
+    static Stream<Arguments> cellsOfReservations() throws IOException {
+        return TransitionTableTest.cells("| reservation ", 3, 6);
+    }
+
+    static Stream<Arguments> cellsOfDirectPuts() throws IOException {
+        return TransitionTableTest.cells("| the member's line ", 5, 3);
     }
 
     static Stream<Arguments> cellsOfMembers() throws IOException {
@@ -94,11 +104,7 @@ class LoanTablesTest {
     @ParameterizedTest(name = "{0}, {1}: {2}")
     @MethodSource("cellsOfMembers")
     void aMemberFollowsTheTable(String state, String event, String cell) {
-        Party.Member member = new Party.Member(SELF);
-        member.take(new Among(new Replica.Active(VIEW, Replica.FixedPlacement.of(VIEW, HOME))), now);
-        member.take(new Party.Call(1, Party.GET), now);
-        member.take(fromHome(new Grant(1, Replica.KEY, 1, 7, Permission.EXCLUSIVE, Optional.of(VALUE), true)), now);
-        member.take(new Receive(1, new LoanMessage.Renew()), now);
+        Party.Member member = memberWith(Permission.EXCLUSIVE, VALUE);
         List<String> before = switch (state) {
             case "lent" -> List.of("client's load");
             case "lent, no lease" -> List.of("client's load", "client's lease over");
@@ -112,6 +118,84 @@ class LoanTablesTest {
         List<CacheEffect> effects = member.take(atMember(event, 9), now);
 
         assertEquals(cell, cell(effects, state, stateOfMember(member)));
+    }
+
+    private Party.Member memberWith(Permission permission, MemoryValue value) {
+        Party.Member member = new Party.Member(SELF);
+        member.take(new Among(new Replica.Active(VIEW, Replica.FixedPlacement.of(VIEW, HOME))), now);
+        member.take(new Party.Call(1, Party.GET), now);
+        member.take(fromHome(new Grant(1, Replica.KEY, 1, 7, permission, Optional.of(value), true)), now);
+        member.take(new Receive(1, new LoanMessage.Renew()), now);
+        return member;
+    }
+
+    @ParameterizedTest(name = "{0}, {1}: {2}")
+    @MethodSource("cellsOfDirectPuts")
+    void directPutsFollowTheTable(String state, String event, String cell) {
+        Party.Member member = memberWith(
+                state.startsWith("S") ? Permission.SHARED : Permission.EXCLUSIVE,
+                state.endsWith("mark") ? VALUE : MemoryValue.ABSENT);
+        if (state.startsWith("M")) {
+            member.take(new Party.Call(2, Party.INCREMENT), now);
+        }
+        CacheRequest request = switch (event) {
+            case "read or mark" -> Party.GET_OR_MARK;
+            case "fill" -> Party.fill(VALUE.version());
+            case "record" ->
+                new CacheRequest.DirectPut(
+                        Party.put(VALUE.value(), CacheRequest.ANY_VERSION, Durability.BACKED_UP), false);
+            default -> throw new AssertionError("the table has an unknown event: " + event);
+        };
+
+        List<CacheEffect> effects =
+                member.take(new Receive(1, new LoanMessage.Ask(9, request, LEASE, 100, false)), now);
+
+        List<String> words = effects.stream()
+                .map(effect ->
+                        effect instanceof CacheEffect.ToClient send && send.message() instanceof Answered answered
+                                ? answered.answer().getClass().getSimpleName()
+                                : cell(List.of(effect), state, state))
+                .toList();
+        assertEquals(cell, words.isEmpty() ? "wait" : String.join(", ", words));
+    }
+
+    @ParameterizedTest(name = "{0}, {1}: {2}")
+    @MethodSource("cellsOfReservations")
+    void aReservationFollowsTheTable(String state, String event, String cell) {
+        Party.Client client = new Party.Client(1, CacheOptions.DEFAULT);
+        client.take(new Party.Connect(), now);
+        List.of("reserve", "Decide")
+                .subList(0, List.of("none", "asked", "held").indexOf(state))
+                .forEach(step -> client.take(atReservation(step), now));
+        assertEquals(state, stateOfReservation(client));
+
+        List<CacheEffect> effects = client.take(atReservation(event), now).stream()
+                .filter(CacheEffect.ToMember.class::isInstance)
+                .toList();
+
+        assertEquals(cell, cell(effects, state, stateOfReservation(client)));
+    }
+
+    private Party.Event atReservation(String event) {
+        return switch (event) {
+            case "reserve" -> new Party.Call(++reservations, Party.RESERVE);
+            case "Decide" -> new Receive(0, new LoanMessage.Decide(2, 1, 0, Optional.empty(), 0, 0));
+            case "put or removal" -> new Party.Call(9, Party.PUT_FIRST);
+            case "other write" -> new Party.Call(9, Party.INCREMENT);
+            case "100 ms over" -> {
+                now += 100_000_000;
+                yield new Party.Tick();
+            }
+            default -> atClient(event);
+        };
+    }
+
+    private static String stateOfReservation(Party.Client client) {
+        Object first = ((Map<?, ?>) StateEncoder.peek(StateEncoder.peek(client.cache, "calls"), "calls")).get(1L);
+        if (first == null) {
+            return "none";
+        }
+        return StateEncoder.peek(first, "question") == null ? "asked" : "held";
     }
 
     private Party.Event atMember(String event, long number) {

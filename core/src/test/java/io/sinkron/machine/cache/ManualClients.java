@@ -60,10 +60,10 @@ final class ManualClients {
         return client;
     }
 
-    private void connect(Party client, Party member) {
+    private void connect(Party client, Party.Member member) {
         present.put(client, links.size());
         links.add(new Link(client, member));
-        take(client, new Party.Connect());
+        take(client, new Party.Connect(member.clientVersion));
     }
 
     /** Breaks a client's connection, unnoticed by its member, and connects it to the second member. */

@@ -212,6 +212,9 @@ class GateTest {
                         new CacheRequest.Await(line, 1),
                         new CacheRequest.States(line),
                         update,
+                        new CacheRequest.DirectPut(
+                                new CacheRequest.Put(line, line, 1, 1, durability, Optional.empty()), true),
+                        new CacheRequest.GetOrMark(line, line, 1),
                         new CacheRequest.Claim(line, 1, 0),
                         new CacheRequest.Fulfil(line, line, 1, 1, durability),
                         new CacheRequest.Unclaim(line, 1),
