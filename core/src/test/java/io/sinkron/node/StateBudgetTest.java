@@ -182,6 +182,34 @@ class StateBudgetTest {
         assertEquals(List.of(reason), takeReasons(group));
     }
 
+    @Test
+    void aPostponementIsNoFailureWhileTheStateExceedsTheBudget() {
+        NodeGroup group = group();
+        operate(
+                group,
+                N1,
+                "once",
+                new QueueOp.Configure(QueueSettings.defaults().maxDeliveries(1)));
+        operate(
+                group,
+                N1,
+                "once",
+                new QueueOp.Enqueue(List.of(NewMessage.of(Bytes.utf8("later"))), Optional.empty(), Bytes.utf8("once")));
+        operate(group, N1, "q", new QueueOp.Configure(QueueSettings.defaults().deadLetterQueue("dead")));
+        operate(group, N1, "dead", new QueueOp.Configure(QueueSettings.defaults()));
+        while (enqueueSmall(group) instanceof QueueAnswer.Enqueued) {
+            // Fills the budget.
+        }
+        while (group.node(N1).status().state().bytes() <= SMALLEST) {
+            reject(group, "x".repeat(1_000));
+        }
+
+        String receipt = receive(group, "once", 1).get(0).receipt();
+        operate(group, N1, "once", new QueueOp.Nack(List.of(receipt), 0, false, "", true));
+
+        assertEquals(1, receive(group, "once", 1).size(), "the postponement has used up the only delivery");
+    }
+
     private Answer enqueueSmall(NodeGroup group) {
         NewMessage message =
                 new NewMessage(Bytes.wrap(new byte[2_000]), Map.of(), 0, 0, 0, Optional.empty(), Optional.empty());
