@@ -9,14 +9,18 @@ on:
 permissions:
   contents: read
 jobs:
-  # Pushes and pull requests get the first two tiers; the nightly run and one started by hand get all three.
+  # Pushes and pull requests get the first two tiers; the nightly run and one started by hand also get a job
+  # for each part of the third.
   verify:
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 45 || 360 }}
+    timeout-minutes: ${{ matrix.part && 360 || 60 }}
     strategy:
       fail-fast: false
       matrix:
         java: [17, 21, 25]
+        part: >-
+          ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '[""]'
+          || '["", "seeds", "searches", "planted", "mutants", "compatibility"]') }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -31,14 +35,11 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       # Ubuntu's Chromium is a snap, which can't read the tests' files. The runner has Chrome and its driver.
       - run: type -P chromium || sudo ln -s "$(type -P google-chrome)" /usr/local/bin/chromium
-      - if: github.event_name == 'push' || github.event_name == 'pull_request'
-        run: .ci/run
-      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: .ci/run -Plong
+      - run: .ci/run ${{ matrix.part }}
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: reports-${{ matrix.java }}
+          name: reports-${{ matrix.java }}${{ matrix.part }}
           path: '**/target/surefire-reports'
 
   # The README's test command where the later tiers don't run.
