@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Audits at any moment of any interleaving never report the correct protocol. */
 @Tag("slow")
 @Tag("long")
+@Tag("searches")
 class AuditSearchTest {
     private static final int LIMIT = 5_000_000;
     private static final Stage BOTH = new Stage(0b11, 0);

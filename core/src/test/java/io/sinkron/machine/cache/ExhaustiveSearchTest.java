@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Tries every interleaving of the real machines in small clusters. There is a single writer or many readers, every copy
  * has the last visible write, no visible write is lost (even with one crash), and a quiet state can always be reached.
  */
+@Tag("searches")
 class ExhaustiveSearchTest {
     private static final int LIMIT = 12_000_000;
     private static final Stage BOTH = new Stage(0b11, 0);

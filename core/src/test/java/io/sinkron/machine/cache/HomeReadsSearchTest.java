@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * The exhaustive search for a home's two shortcuts to main memory: the local read of a replica that lags, and the early
  * read of an external store. A home without a snoop filter snoops for every request, so it reads early most often.
  */
+@Tag("searches")
 class HomeReadsSearchTest {
     private static final int LIMIT = 12_000_000;
     private static final List<Stage> TWO = List.of(new Stage(0b11, 0));

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Without any one of the protocol's rules, the search finds a violation within a number of steps. */
 @Tag("slow")
 @Tag("long")
+@Tag("planted")
 class PlantedBugsAreFoundTest {
     private static final int LIMIT = 200_000;
     private static final List<Stage> TWO = List.of(new Stage(0b11, 0));

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 @Tag("long")
+@Tag("searches")
 class SymmetryTest {
     private static final List<Stage> THREE = List.of(new Stage(0b111, 0));
 

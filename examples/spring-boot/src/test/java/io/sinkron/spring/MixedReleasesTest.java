@@ -27,6 +27,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 /** A process with the starter and the client of release 0.6.0 shares a cache with an instance of the present code. */
 @Tag("slow")
 @Timeout(300)
+@Tag("compatibility")
 class MixedReleasesTest {
     private int commands;
 

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** {@code sinkron migrate} with the jar of commit bb08cdf, on what the processes of that jar have left. */
 @Tag("slow")
 @Tag("long")
+@Tag("compatibility")
 class MigrationTest {
     private static final String KEY = "Idempotency-Key";
     private static final String KEYED = "{'messages':[{'body':'keyed'}]}";

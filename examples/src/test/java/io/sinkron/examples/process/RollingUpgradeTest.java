@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * present code for good.
  */
 @Tag("slow")
+@Tag("compatibility")
 class RollingUpgradeTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Clients and members of neighbouring releases work together, each as a process with its own release's code. */
 @Tag("slow")
+@Tag("compatibility")
 class MixedClientsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String PRESENT_CLASSES = System.getProperty("java.class.path");

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** A server of a release founds a cluster with two embedded nodes of the present code, which use every service. */
 @Tag("slow")
+@Tag("compatibility")
 class MixedClusterTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 

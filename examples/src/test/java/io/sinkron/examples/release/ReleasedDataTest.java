@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * the level was raised. The tests differ in which half comes first. Waits end with the process that made them, so
  * {@code ReleasedLogTest} of the core looks for those.
  */
+@Tag("compatibility")
 class ReleasedDataTest {
     @TempDir
     private Path folder;

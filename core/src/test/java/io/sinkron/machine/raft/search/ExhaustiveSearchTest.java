@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Every interleaving of the real machines in small groups, up to bounds: R1 to R9, R11 and R14 of
  * the simulator's invariants after every step.
  */
+@Tag("searches")
 class ExhaustiveSearchTest {
     private static final int LIMIT = 2_000_000;
     private static final int LARGE_LIMIT = 25_000_000;

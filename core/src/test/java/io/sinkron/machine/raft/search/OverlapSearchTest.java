@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A leader that was elected early waits until no earlier leader has a quorum: see {@link OverlapSearch}. */
+@Tag("searches")
 class OverlapSearchTest {
     private static final int LIMIT = 3_000_000;
 

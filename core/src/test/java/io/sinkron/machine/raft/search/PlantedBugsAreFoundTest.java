@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("slow")
 @Tag("long")
+@Tag("planted")
 class PlantedBugsAreFoundTest {
     private static final int LIMIT = 400_000;
     private static final Setup ELECTION = Setup.of(Beginning.FOLLOWERS, 3, 2);

@@ -42,6 +42,7 @@ import org.pitest.mutationtest.engine.MutationDetails;
  * kill? {@code docs/contributing.md} describes the method. PIT's own runner draws no sample, and bounds no mutant's time.
  */
 @Tag("long")
+@Tag("mutants")
 class MutationTest {
     private static final List<String> MUTATED = List.of(
             "io.sinkron.service.*",

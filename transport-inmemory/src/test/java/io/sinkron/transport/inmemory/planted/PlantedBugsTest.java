@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every build tries that each planted bug still fits the sources. {@link PlantedSuiteTest} tries that tests find them. */
+@Tag("planted")
 class PlantedBugsTest {
     @TempDir
     private Path directory;

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
  * simulator for each bug (0 seeds leave it out); {@code -Dsinkron.planted.parallel=P} bugs are tried at a time.
  */
 @Tag("long")
+@Tag("planted")
 class PlantedSuiteTest {
     private static final Pattern ONLY = Pattern.compile(System.getProperty("sinkron.planted.only", ""));
     private static final boolean ALWAYS_SIMULATE = Boolean.getBoolean("sinkron.planted.simulate");
