@@ -22,15 +22,19 @@ class DeclaredDependenciesTest {
         assertFalse(dependencies().contains("netty-all"));
     }
 
-    /** The codecs are {@code netty-codec} in Netty 4.1 and {@code netty-codec-base} in 4.2. The handler brings either. */
+    /**
+     * The codecs are {@code netty-codec} in Netty 4.1 and {@code netty-codec-base} in 4.2. The handler brings either. The
+     * classes of epoll come with its native library, or Maven could take the two from different versions.
+     */
     @Test
-    void eachRequiredPartOfNettyIsDeclaredExceptForTheCodecs() throws IOException {
+    void eachRequiredPartOfNettyIsDeclaredExceptForTheCodecsAndTheEpollClasses() throws IOException {
         Set<String> required =
                 matches("requires io\\.(netty[.\\w]+);", Files.readString(Path.of("src/main/java/module-info.java")))
                         .stream()
                         .map(module -> module.replace('.', '-'))
                         .collect(Collectors.toSet());
         assertTrue(required.remove("netty-codec"), required::toString);
+        assertTrue(required.remove("netty-transport-classes-epoll"), required::toString);
         required.add("netty-transport-native-epoll");
         assertEquals(required, Set.copyOf(matches("<artifactId>(netty-[-\\w]+)<", dependencies())));
     }
