@@ -26,7 +26,7 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 @Tag("slow")
 class FewLibrariesTest {
     private static final Pattern OPTIONAL = Pattern.compile(
-            "actuator|spring-boot-health|micrometer-(core|jakarta|registry)|prometheus|jackson|spring-tx|shedlock"
+            "actuator|spring-boot-health|micrometer-(core|jakarta|registry)|prometheus|jackson|spring-tx|shedlock|kotlin"
                     + "|spring-integration|reactor|reactive-streams|lettuce|redis-store|spring-(orm|jdbc|data|modulith)");
 
     /** Is loaded from that class path. */

@@ -2,17 +2,50 @@ package io.sinkron.spring.reactive;
 
 import io.sinkron.spring.support.LostLocks;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import reactor.util.context.ContextView;
 
-/** The locks that one reactive transaction checks before its commit, and keeps until its end. Thread-safe. */
+/**
+ * The locks and caches of one reactive transaction. It checks the locks before its commit. At its end it corrects the
+ * caches and then releases the locks, so the next holder finds no old entry. Thread-safe.
+ */
 @NullMarked
-final class ReactiveTransaction {
+public final class ReactiveTransaction {
     private final Scope scope = Scope.of(Scope.newId());
     private final Map<HeldLock, Hold> kept = new LinkedHashMap<>();
+    private final Map<Object, Participant> participants = new LinkedHashMap<>();
+
+    /** After a cancel, a write may still be under way. It must not overtake the eviction that undoes it. */
+    private CompletableFuture<?> writes = CompletableFuture.completedFuture(null);
+
+    private volatile long commitNanos = System.nanoTime();
     private boolean hasEnded;
+    private boolean isRolledBack;
+
+    /** A cache that the transaction has written. Its futures never fail. */
+    public interface Participant {
+        /** Notes that the values so far must be evicted, because some of the transaction's work is undone. */
+        void dropValues();
+
+        /**
+         * Finds out which keys others have changed. All participants do this before any of them ends, so that none takes
+         * the transaction's own writes for such changes.
+         *
+         * @param commitNanos a time before the commit
+         */
+        CompletableFuture<?> prepare(long commitNanos);
+
+        /** Corrects the cache's entries. */
+        CompletableFuture<?> end();
+    }
+
+    ReactiveTransaction() {}
 
     Scope scope() {
         return scope;
@@ -30,18 +63,61 @@ final class ReactiveTransaction {
         }
     }
 
-    /** Refuses the commit if one of the locks is lost. */
-    synchronized void beforeCommit() {
-        kept.keySet().forEach(lock -> LostLocks.check(lock.handle()));
-        kept.keySet().forEach(HeldLock::committed);
+    /** Tells a cache's participant of a write that has begun. A write that comes after the rollback is undone alone. */
+    @SuppressWarnings("unchecked") // each cache has one class of participants
+    public synchronized <P extends Participant> void note(
+            Object cache, Supplier<P> first, CompletableFuture<?> write, Consumer<P> change) {
+        CompletableFuture<?> ended = write.handle((done, failure) -> true);
+        if (!hasEnded) {
+            writes = CompletableFuture.allOf(writes, ended);
+            change.accept((P) participants.computeIfAbsent(cache, absent -> first.get()));
+        } else if (isRolledBack) {
+            P late = first.get();
+            change.accept(late);
+            late.dropValues();
+            var unused = correct(ended, List.of(late));
+        }
     }
 
-    /** The result completes when the locks that have no other user are released. */
-    synchronized CompletableFuture<Void> end() {
+    public synchronized boolean hasEnded() {
+        return hasEnded;
+    }
+
+    synchronized void dropValues() {
+        participants.values().forEach(Participant::dropValues);
+    }
+
+    /** Refuses a commit that may write if one of the locks is lost. */
+    synchronized void beforeCommit(boolean isReadOnly) {
+        commitNanos = System.nanoTime();
+        if (!isReadOnly) {
+            kept.keySet().forEach(lock -> LostLocks.check(lock.handle()));
+            kept.keySet().forEach(HeldLock::committed);
+        }
+    }
+
+    /** The result completes when the caches are correct, and the locks that have no other user are released. */
+    synchronized CompletableFuture<Void> end(boolean hasCommitted) {
         hasEnded = true;
-        CompletableFuture<?>[] releases =
-                kept.values().stream().map(Hold::leave).toArray(CompletableFuture<?>[]::new);
+        isRolledBack = !hasCommitted;
+        if (isRolledBack) {
+            dropValues();
+        }
+        List<Participant> caches = List.copyOf(participants.values());
+        List<Hold> locks = List.copyOf(kept.values());
+        participants.clear();
         kept.clear();
-        return CompletableFuture.allOf(releases);
+        return correct(writes, caches)
+                .handle((done, failure) -> locks)
+                .thenCompose(held -> Hold.await(all(held, Hold::leave)).toFuture());
+    }
+
+    private CompletableFuture<Void> correct(CompletableFuture<?> written, List<Participant> caches) {
+        return written.thenCompose(done -> all(caches, cache -> cache.prepare(commitNanos)))
+                .thenCompose(prepared -> all(caches, Participant::end));
+    }
+
+    private static <T> CompletableFuture<Void> all(List<T> items, Function<T, CompletableFuture<?>> step) {
+        return CompletableFuture.allOf(items.stream().map(step).toArray(CompletableFuture<?>[]::new));
     }
 }

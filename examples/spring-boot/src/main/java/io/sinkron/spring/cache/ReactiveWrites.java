@@ -1,0 +1,187 @@
+package io.sinkron.spring.cache;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.sinkron.Bytes;
+import io.sinkron.spring.cache.CacheStore.Prepared;
+import io.sinkron.spring.cache.EvictionLog.OwnClear;
+import io.sinkron.spring.reactive.ReactiveTransaction;
+import io.sinkron.spring.support.Futures;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.cache.Cache;
+
+/**
+ * What one reactive transaction has loaded, put and evicted in one cache. Spring reads the cache before the
+ * subscription tells which transaction is calling. So these writes can't be held back as {@link PendingWrites} are.
+ * They act immediately, and the end of the transaction corrects them:
+ *
+ * <ul>
+ * <li>Evictions are repeated, because other callers may have loaded the old data again.
+ * <li>A rollback also evicts the keys that were loaded or put.
+ * <li>A committed put stays if its entry still has the value, and is evicted otherwise. It is written again after a
+ *     clear. So is a local value, because other instances may have loaded old objects under its token.
+ * </ul>
+ *
+ * <p>It keeps as many keys of each kind as the cache's {@code maxEntries}, and at least 16,384. If it would have to
+ * evict further ones, it clears the cache. Thread-safe.
+ */
+@NullMarked
+final class ReactiveWrites implements ReactiveTransaction.Participant {
+    private static final Logger LOG = LoggerFactory.getLogger(ReactiveWrites.class);
+
+    private final CacheStore store;
+    private final int maxKeys;
+    private final Set<String> loads = new HashSet<>();
+    private final Map<String, Put> puts = new ConcurrentHashMap<>();
+    private final Set<String> evictions = ConcurrentHashMap.newKeySet();
+    private final Map<CacheKey, Prepared> prepared = new ConcurrentHashMap<>();
+    private boolean hasUnlistedValues;
+    private volatile boolean isCleared;
+
+    /** Completes at the first failure of the corrections. */
+    private final CompletableFuture<Boolean> failed = new CompletableFuture<>();
+
+    private record Put(CacheKey key, ValueType type, Encoded value) {}
+
+    ReactiveWrites(CacheStore store) {
+        this.store = store;
+        this.maxKeys = Math.max(store.entries().config().maxEntries(), PendingWrites.MIN_CHANGES);
+    }
+
+    synchronized void load(CacheKey key) {
+        if (hasRoom(loads, key.text())) {
+            loads.add(key.text());
+        } else {
+            hasUnlistedValues = true;
+        }
+    }
+
+    synchronized void put(CacheKey key, ValueType type, Encoded value) {
+        if (hasRoom(puts.keySet(), key.text())) {
+            evictions.remove(key.text());
+            puts.put(key.text(), new Put(key, type, value));
+        } else {
+            hasUnlistedValues = true;
+        }
+    }
+
+    /** Notes the eviction of a key, or of all keys for null. */
+    synchronized void evict(@Nullable String key) {
+        if (key == null) {
+            puts.clear();
+        } else {
+            puts.remove(key);
+        }
+        if (key != null && !isCleared && hasRoom(evictions, key)) {
+            evictions.add(key);
+        } else {
+            isCleared = true;
+            evictions.clear();
+        }
+    }
+
+    private boolean hasRoom(Set<String> keys, String key) {
+        return keys.size() < maxKeys || keys.contains(key);
+    }
+
+    @Override
+    public synchronized void dropValues() {
+        if (hasUnlistedValues) {
+            evict(null);
+        }
+        puts.keySet().forEach(this::evict);
+        loads.forEach(this::evict);
+        loads.clear();
+    }
+
+    /** An entry shows the changes of others before the commit, and the {@link EvictionLog} shows the later ones. */
+    @Override
+    public CompletableFuture<?> prepare(long commitNanos) {
+        return forEach(puts.values(), this::check)
+                .thenCompose(checked -> isCleared
+                        ? Futures.unless(store.clear(commitNanos), this::report, OwnClear.NONE)
+                        : completedFuture(OwnClear.NONE))
+                .thenCompose(own -> forEach(
+                        puts.values(),
+                        put -> store.prepare(put.key(), commitNanos, own)
+                                .thenAccept(done -> prepared.put(put.key(), done))));
+    }
+
+    /** Leaves a put in the table only if it must be written again. */
+    private CompletableFuture<?> check(Put put) {
+        String key = put.key().text();
+        return store.readAsync(key).thenAccept(entry -> {
+            if (entry.isPresent() && isSharedValueOf(put, entry.get().value())) {
+                if (!isCleared) {
+                    puts.remove(key);
+                }
+                return;
+            }
+            Cache.ValueWrapper local = store.value(put.key(), entry, put.type(), () -> false);
+            if (local == null || local.get() != put.value().value()) {
+                evict(key);
+            }
+        });
+    }
+
+    private boolean isSharedValueOf(Put put, Bytes stored) {
+        StoredJson json = put.value().json();
+        return json != null
+                && put.value().isExact()
+                && store.isReadable(put.key(), stored, () -> false)
+                && stored.equals(json.write(put.key().fields(), StoredJson.basis(stored)));
+    }
+
+    @Override
+    public CompletableFuture<?> end() {
+        if (failed.isDone()) {
+            // A put that wasn't checked may have been evicted since.
+            prepared.clear();
+        }
+        return CompletableFuture.allOf(
+                forEach(evictions, store::evict),
+                forEach(
+                        puts.values(),
+                        put -> store.put(
+                                put.key(), put.value(), prepared.getOrDefault(put.key(), Prepared.FAILED), false)));
+    }
+
+    /** Runs some steps side by side. After a failure none waits, or an outage would cost a timeout for each few keys. */
+    private <T> CompletableFuture<?> forEach(Collection<T> items, Function<T, CompletableFuture<?>> step) {
+        List<CompletableFuture<?>> calls = new ArrayList<>();
+        for (T item : items) {
+            int earlier = calls.size() - PendingWrites.MAX_OPEN_CALLS;
+            CompletableFuture<?> turn = earlier < 0 ? completedFuture(true) : calls.get(earlier);
+            calls.add(turn.thenCompose(ready -> {
+                        CompletableFuture<?> call =
+                                step.apply(item).handle((done, failure) -> failure == null || report(failure));
+                        return CompletableFuture.anyOf(call, failed);
+                    })
+                    .exceptionally(this::report));
+        }
+        return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** An error would make the caller repeat work that is committed. The store repeats the evictions that it misses. */
+    private boolean report(Throwable failure) {
+        if (failed.complete(true)) {
+            LOG.error(
+                    "Cache '{}' may have outdated values after the end of a reactive transaction: {}",
+                    store.name(),
+                    Futures.cause(failure).toString());
+        }
+        return true;
+    }
+}

@@ -1,0 +1,125 @@
+package io.sinkron.spring.reactive;
+
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import kotlin.Unit;
+import kotlin.coroutines.AbstractCoroutineContextElement;
+import kotlin.coroutines.Continuation;
+import kotlin.coroutines.CoroutineContext;
+import kotlinx.coroutines.Job;
+import kotlinx.coroutines.ThreadContextElement;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+import reactor.core.publisher.Flux;
+
+/**
+ * Keeps the lock of a suspending function or a {@code Flow} after a cancel, until its coroutines have ended.
+ *
+ * <p>A cancel ends Reactor's subscription immediately. Spring hides the function's job, and starts each proxied function
+ * within it as a further job without a parent. They all inherit this element of their context, which so learns of them.
+ * It waits for the first job and for the cancelled ones. A coroutine that was launched in another scope isn't
+ * cancelled, and so doesn't keep the lock. Loaded only beside Kotlin. Thread-safe.
+ */
+@NullMarked
+final class CoroutineWatch extends AbstractCoroutineContextElement implements ThreadContextElement<Unit> {
+    private final Hold call;
+    private final AtomicReference<@Nullable Job> body = new AtomicReference<>();
+    private final Set<Job> running = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean hasLeft = new AtomicBoolean();
+
+    /** Spring takes the context of a function's coroutine from its caller's continuation. */
+    private record Caller(Continuation<Object> original, CoroutineContext added) implements Continuation<Object> {
+        @Override
+        public CoroutineContext getContext() {
+            return original.getContext().plus(added);
+        }
+
+        @Override
+        public void resumeWith(Object result) {
+            original.resumeWith(result);
+        }
+    }
+
+    private CoroutineWatch(Hold call) {
+        // With a key of its own, the watch of an inner lock doesn't replace that of an outer one.
+        super(new CoroutineContext.Key<CoroutineWatch>() {});
+        this.call = call;
+    }
+
+    /** Calls the method. The result must get exactly one subscriber. */
+    static Flux<Object> proceed(Invocation method, Hold call) {
+        return call.enter() ? new CoroutineWatch(call).watch(method) : Flux.empty();
+    }
+
+    private Flux<Object> watch(Invocation method) {
+        Flux<Object> result = new Invocation(method.call(), method.kind(), copy -> invoke(method, copy)).proceed();
+        // An unconfined coroutine starts within the subscription. It checks for a cancel before this watch sees it.
+        CompletableFuture<Boolean> subscribed = new CompletableFuture<>();
+        Flux<Object> watched = result.contextWrite(context -> Flows.inherit(context, this))
+                .doOnTerminate(this::leave)
+                .doFinally(signal -> {
+                    var unused = subscribed.thenRun(this::leaveAfterJobs);
+                });
+        return Flux.from(subscriber -> {
+            try {
+                watched.subscribe(subscriber);
+            } finally {
+                subscribed.complete(true);
+            }
+        });
+    }
+
+    @SuppressWarnings("unchecked") // the last argument of every suspending function
+    private @Nullable Object invoke(Invocation method, MethodInvocation copy) throws Throwable {
+        if (method.kind() == ResultKind.FLOW) {
+            Object flow = method.proceeding().invoke(copy);
+            return flow == null ? null : Flows.inheriting(flow);
+        }
+        Object[] arguments = copy.getArguments().clone();
+        int last = arguments.length - 1;
+        arguments[last] = new Caller((Continuation<Object>) arguments[last], this);
+        ((ProxyMethodInvocation) copy).setArguments(arguments);
+        return method.proceeding().invoke(copy);
+    }
+
+    /** Searches again after each job, because a {@code finally} block may start and cancel further ones. */
+    private void leaveAfterJobs() {
+        Stream.concat(Stream.ofNullable(body.get()), running.stream().filter(Job::isCancelled))
+                .filter(job -> !job.isCompleted())
+                .findFirst()
+                .ifPresentOrElse(job -> atEnd(job, this::leaveAfterJobs), this::leave);
+    }
+
+    private void leave() {
+        if (!hasLeft.getAndSet(true)) {
+            var unused = call.leave();
+        }
+    }
+
+    private static void atEnd(Job job, Runnable step) {
+        job.invokeOnCompletion(cause -> {
+            step.run();
+            return Unit.INSTANCE;
+        });
+    }
+
+    /** Kotlin calls this each time that a coroutine starts or resumes. */
+    @Override
+    public Unit updateThreadContext(CoroutineContext context) {
+        Job job = context.get(Job.Key);
+        if (job != null && !hasLeft.get() && running.add(job)) {
+            body.compareAndSet(null, job);
+            atEnd(job, () -> running.remove(job));
+        }
+        return Unit.INSTANCE;
+    }
+
+    @Override
+    public void restoreThreadContext(CoroutineContext context, Unit nothing) {}
+}
