@@ -39,6 +39,7 @@ final class Contests {
     private List<Contest> all() {
         return List.of(
                 locks(),
+                volatileLocks(),
                 contended(),
                 clientLocks(),
                 busyClients(),
@@ -55,29 +56,45 @@ final class Contests {
                 withRelease(
                         "locks",
                         "Lock and unlock",
-                        50,
+                        70,
                         Entry.of("lock pairs of threads", ON_DISKS, Locks.Blocking.class, 1, 16),
                         Entry.of("asynchronous lock pairs", ON_DISKS, Locks.Pairs.class, 256)),
                 withRelease(
                         "queues",
                         "Queues",
-                        40,
+                        60,
                         Entry.of("queue cycles", ON_DISKS, Queues.Cycles.class, 1, 256),
                         Entry.of("a subscription", ON_DISKS, Queues.Subscriptions.class, 1_024)
                                 .sized(1)),
                 withRelease(
                         "caches",
                         "Caches",
-                        40,
+                        60,
                         Entry.of("writes of shared keys", "", Caches.Invalidations.class, 256),
                         Entry.of("a write and two reads", "", Caches.SharedWrites.class, 256),
                         Entry.of("1,000 hits", "", Hits.Strict.class, 1)),
                 withRelease(
                         "misses",
                         "Cache misses",
-                        40,
+                        65,
                         Entry.of("misses of absent keys", "", Caches.AbsentReads.class, 1, 256),
                         Entry.of("misses of stored keys", "", Caches.CleanReads.class, 1, 256)),
+                withRelease(
+                        "spring",
+                        "1,000 hits through @Cacheable",
+                        40,
+                        Entry.peer("1,000 hits of a local value", "", "SpringHits$OfSinkron", 1),
+                        Entry.peer("1,000 hits of a shared list", "", "SpringHits$ListsOfSinkron", 1)),
+                withRelease(
+                        "clients",
+                        "Lock and unlock at Java clients of three servers",
+                        55,
+                        Entry.of("lock pairs of clients", ON_DISKS, Clients.LockPairs.class, 1, 100)),
+                withRelease(
+                        "http",
+                        "Lock and unlock over HTTP",
+                        50,
+                        Entry.of("lock pairs over HTTP", ON_DISKS, Requests.ComparedPairs.class, 1, 64)),
                 misses(),
                 deadlock(),
                 http(),
@@ -98,9 +115,6 @@ final class Contests {
     private Contest locks() {
         Entry async = steady(Entry.of("Sinkron", ON_DISKS, Locks.Pairs.class, 256));
         Entry threads = Entry.of("Sinkron, threads", ON_DISKS, Locks.Blocking.class, 1, 16);
-        Entry memory = Entry.of("Sinkron, volatileLog(), threads", IN_MEMORY, Locks.Volatile.class, 1, 16, 64);
-        Entry hazelcast = steady(Entry.peer("Hazelcast CP, threads", IN_MEMORY, "HazelcastLocks", 1, 16, 64))
-                .sized(Contender.KEYS);
         Entry redisson = steady(Entry.peer("Redisson", IN_REDIS, "RedissonLocks", 1, 64));
         String atLeader = COUNTER + ", called at the leader";
         Entry sofa = steady(Entry.peer("SOFAJRaft", atLeader, "SofaCounter", 256));
@@ -111,14 +125,30 @@ final class Contests {
         Contest contest = new Contest(
                 "locks",
                 "Lock and unlock: two commands",
-                120,
-                List.of(async, threads, memory, hazelcast, redisson, sofa, sofaThreads, bare),
-                List.of(
-                        new Goal("lock pairs, 16 threads", threads, sofaThreads, 16, RATE, 1.15),
-                        new Goal("`volatileLog()`, 1 thread", memory, hazelcast, 1, RATE, 1),
-                        new Goal("`volatileLog()`, 16 threads", memory, hazelcast, 16, RATE, 1),
-                        new Goal("`volatileLog()`, 64 threads", memory, hazelcast, 64, RATE, 1)));
+                90,
+                List.of(async, threads, redisson, sofa, sofaThreads, bare),
+                List.of(new Goal("lock pairs, 16 threads", threads, sofaThreads, 16, RATE, 1.15)));
         return withInLong(contest, steady(Entry.peer("jgroups-raft", COUNTER, "JGroupsCounter", 1, 64, 256)));
+    }
+
+    /** Threads that stay at the leader's node make more calls than the others, which threads that rotate can't. */
+    private static Contest volatileLocks() {
+        Entry staying = Entry.of("Sinkron, threads stay", IN_MEMORY, Locks.Volatile.class, 1, 16, 64);
+        Entry rotating = Entry.of("Sinkron, threads rotate", IN_MEMORY, Locks.Rotating.class, 16, 64);
+        Entry theirsStaying = Entry.peer("Hazelcast CP, threads stay", IN_MEMORY, "HazelcastLocks", 1, 16, 64)
+                .sized(Contender.KEYS);
+        Entry theirsRotating = Entry.peer("Hazelcast CP, threads rotate", IN_MEMORY, "HazelcastLocks$Rotating", 16, 64);
+        return new Contest(
+                "volatile",
+                "Lock and unlock at embedded members with volatileLog()",
+                120,
+                List.of(staying, rotating, theirsStaying, theirsRotating),
+                List.of(
+                        new Goal("1 thread", staying, theirsStaying, 1, RATE, 1),
+                        new Goal("16 threads that stay", staying, theirsStaying, 16, RATE, 1),
+                        new Goal("64 threads that stay", staying, theirsStaying, 64, RATE, 1),
+                        new Goal("16 threads that rotate", rotating, theirsRotating, 16, RATE, 1),
+                        new Goal("64 threads that rotate", rotating, theirsRotating, 64, RATE, 1)));
     }
 
     private static Contest contended() {
@@ -157,16 +187,24 @@ final class Contests {
     }
 
     private static Contest serverLocks() {
-        Entry ours = Entry.of("Sinkron, HTTP", ON_DISKS, Requests.LaunchedPairs.class, 1, 64)
-                .alone(1);
-        Entry keys = Entry.peer("etcd, a transaction and a delete", ON_DISKS, "EtcdLocks$Keys", 1, 64);
-        Entry service = Entry.peer("etcd, its lock service", ON_DISKS, "EtcdLocks$Service", 1, 64);
+        int[] callers = {1, 16, 100};
+        Entry clients = Entry.of("Sinkron, Java clients", ON_DISKS, Clients.LockPairs.class, callers);
+        Entry http = Entry.of("Sinkron, HTTP", ON_DISKS, Requests.ComparedPairs.class, callers);
+        Entry mutex = Entry.peer("ZooKeeper, Curator's mutex", ON_DISKS, "ZooKeeperLocks$Mutex", callers);
+        Entry nodes = Entry.peer("ZooKeeper, a create and a delete", ON_DISKS, "ZooKeeperLocks$Nodes", callers);
+        Entry service = Entry.peer("etcd, its lock service", ON_DISKS, "EtcdLocks$Service", callers);
+        Entry keys = Entry.peer("etcd, a transaction and a delete", ON_DISKS, "EtcdLocks$Keys", callers);
+        List<Goal> goals = new ArrayList<>();
+        for (Entry peer : List.of(mutex, nodes, service, keys)) {
+            goals.add(new Goal("lock pairs of Java clients, 100 callers", clients, peer, 100, RATE, 1.5));
+        }
+        goals.add(new Goal("lock pairs over HTTP, 100 callers", http, keys, 100, RATE, 1.3));
         return new Contest(
                 "servers",
                 "Lock and unlock at three server processes",
-                56,
-                List.of(ours, keys, service),
-                List.of(new Goal("lock pairs over HTTP, 64 callers", ours, keys, 64, RATE, 1.3)));
+                200,
+                List.of(clients, http, mutex, nodes, service, keys),
+                goals);
     }
 
     private Contest queues() {

@@ -72,17 +72,25 @@ record Entry(String name, String promise, String type, int size, Jvm jvm, List<P
         return paces.stream().mapToInt(Pace::inFlight).max().orElseThrow();
     }
 
+    private boolean needsServerJar() {
+        return type.startsWith(Requests.class.getName()) || type.startsWith(Clients.class.getName());
+    }
+
+    /** Whether it calls server processes of its own. */
     boolean needsServers() {
-        return type.startsWith(Requests.class.getName());
+        return needsServerJar() || type.contains("ZooKeeper") || type.contains("Etcd");
     }
 
     /** Returns why it can't run here; empty if it can. */
-    Optional<String> obstacle(RedisServers redis, Optional<Path> release) {
+    Optional<String> obstacle(RedisServers redis, List<Path> release) {
         if (!exists(type)) {
             return Optional.of("build with -Ppeers");
         }
         if (jvm.isRelease() && release.isEmpty()) {
             return Optional.of("no --release=JAR");
+        }
+        if (jvm.isRelease() && type.contains("Spring") && release.size() < 2) {
+            return Optional.of("no second --release=JAR for the starter");
         }
         if (type.contains("Etcd") && !isOnPath("etcd")) {
             return Optional.of("no etcd on the path");
@@ -90,7 +98,7 @@ record Entry(String name, String promise, String type, int size, Jvm jvm, List<P
         if (type.contains("Redis") && redis.uri().isEmpty()) {
             return Optional.of("no redis-server on the path");
         }
-        return needsServers() && !Files.exists(Servers.JAR) ? Optional.of("no " + Servers.JAR) : Optional.empty();
+        return needsServerJar() && !Files.exists(Servers.JAR) ? Optional.of("no " + Servers.JAR) : Optional.empty();
     }
 
     /** Whether the jar has this class. */

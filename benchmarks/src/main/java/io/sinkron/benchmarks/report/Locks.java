@@ -88,6 +88,19 @@ public final class Locks {
         }
     }
 
+    /** As {@link Volatile}, but the threads move from node to node. */
+    public static final class Rotating extends ThreadPairs {
+        /** Starts the nodes. */
+        public Rotating() throws IOException {
+            super(KEYS, Sinkron.Builder::volatileLog);
+        }
+
+        @Override
+        public CompletionStage<?> operate(long caller, long number) {
+            return super.operate(number, number);
+        }
+    }
+
     /** Blocking threads that all want one lock, with the logs in memory. */
     public static final class Contended extends ThreadPairs {
         /** Starts the nodes. */

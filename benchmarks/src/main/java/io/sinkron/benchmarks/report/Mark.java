@@ -58,7 +58,7 @@ record Mark(String what, String figure, String beside, String ratio, String mark
         return String.format(Locale.ROOT, "%.2f ×", ours.value() / theirs.value());
     }
 
-    private static String verdict(boolean isMet) {
+    static String verdict(boolean isMet) {
         return isMet ? "met" : "**missed**";
     }
 

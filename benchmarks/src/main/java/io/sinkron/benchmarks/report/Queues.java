@@ -20,12 +20,12 @@ import org.jspecify.annotations.NullMarked;
 /** Sinkron's queues. */
 @NullMarked
 public final class Queues {
-    private static final int QUEUES = 8;
+    static final int QUEUES = 8;
 
     private Queues() {}
 
     /** Returns each node's handles of the queues. */
-    private static List<List<MessageQueue<byte[]>>> open(List<Sinkron> nodes, int count) {
+    static List<List<MessageQueue<byte[]>>> open(List<Sinkron> nodes, int count) {
         return nodes.stream()
                 .map(node -> IntStream.range(0, count)
                         .mapToObj(i -> node.queue("queue-" + i, Codec.bytes()))
@@ -34,6 +34,12 @@ public final class Queues {
     }
 
     /** Sends a message, receives one and acknowledges it. */
+    static CompletionStage<?> cycle(MessageQueue<byte[]> queue) {
+        return queue.sendAsync(Message.of(OnCluster.VALUE), OnCluster.PATIENT)
+                .thenCompose(sent -> queue.receiveAsync(1, Duration.ofSeconds(10), OnCluster.PATIENT))
+                .thenCompose(received -> received.get(0).ackAsync());
+    }
+
     private abstract static class QueueCycles extends OnCluster {
         private final List<List<MessageQueue<byte[]>>> queues;
 
@@ -45,11 +51,7 @@ public final class Queues {
         @Override
         public CompletionStage<?> operate(long number) {
             int index = (int) (number % queues.get(0).size());
-            MessageQueue<byte[]> queue =
-                    queues.get((int) (number % queues.size())).get(index);
-            return queue.sendAsync(Message.of(VALUE), PATIENT)
-                    .thenCompose(sent -> queue.receiveAsync(1, Duration.ofSeconds(10), PATIENT))
-                    .thenCompose(received -> received.get(0).ackAsync());
+            return cycle(queues.get((int) (number % queues.size())).get(index));
         }
     }
 

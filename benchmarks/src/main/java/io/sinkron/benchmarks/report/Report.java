@@ -23,15 +23,18 @@ import java.util.regex.Pattern;
 
 /**
  * Measures server processes, runs the contests, and writes a page to {@code benchmarks/target/report}. {@code --short}
- * has all marks and takes about twenty minutes; {@code docs/benchmarks.md} quotes from such a run.
+ * has all marks and takes about 25 minutes; {@code docs/benchmarks.md} quotes from such a run.
  *
  * <pre>
- * report [--short] [--only=EXPRESSION] [--release=JAR] [--redis=URI] [--out=FILE]
+ * report [--short] [--only=EXPRESSION] [--seconds=N] [--release=JAR]... [--redis=URI] [--out=FILE]
  * </pre>
+ *
+ * <p>{@code --seconds} shortens the warm-ups, but not the measurements, so that the run ends in about that time. The
+ * first {@code --release} names an earlier release's server, and the second its Spring Boot starter.
  */
 public final class Report {
     private static final String USAGE =
-            "report [--short] [--only=EXPRESSION] [--release=JAR] [--redis=URI] [--out=FILE]";
+            "report [--short] [--only=EXPRESSION] [--seconds=N] [--release=JAR]... [--redis=URI] [--out=FILE]";
     private static final Path SCRATCH = Path.of("benchmarks", "target", "report");
     private static final Path LOG = SCRATCH.resolve("systems.log");
 
@@ -44,9 +47,9 @@ public final class Report {
     private final Page page;
     private final long beginNanos = System.nanoTime();
 
-    private Report(boolean isShort, Pattern only, Path file) {
+    private Report(boolean isShort, Effort effort, Pattern only, Path file) {
         this.isShort = isShort;
-        this.effort = isShort ? Effort.SHORT : Effort.LONG;
+        this.effort = effort;
         this.only = only;
         this.page = new Page(file);
     }
@@ -55,7 +58,8 @@ public final class Report {
     public static void main(String[] arguments) throws Exception {
         boolean isShort = false;
         Pattern only = Pattern.compile("");
-        Optional<Path> release = Optional.empty();
+        List<Path> release = new ArrayList<>();
+        Optional<Long> seconds = Optional.empty();
         String redis = "";
         Path file = SCRATCH.resolve("benchmarks.md");
         for (String argument : arguments) {
@@ -63,13 +67,14 @@ public final class Report {
             switch (parts.length == 1 ? argument : parts[0] + "=") {
                 case "--short" -> isShort = true;
                 case "--only=" -> only = Pattern.compile(parts[1], Pattern.CASE_INSENSITIVE);
-                case "--release=" -> release = Optional.of(Path.of(parts[1]));
+                case "--release=" -> release.add(Path.of(parts[1]));
+                case "--seconds=" -> seconds = Optional.of(seconds(parts[1]));
                 case "--redis=" -> redis = parts[1];
                 case "--out=" -> file = Path.of(parts[1]);
                 default -> refuse(USAGE);
             }
         }
-        release.filter(jar -> !Files.isRegularFile(jar)).ifPresent(jar -> refuse("--release: no file " + jar));
+        release.stream().filter(jar -> !Files.isRegularFile(jar)).forEach(jar -> refuse("--release: no file " + jar));
         Files.createDirectories(SCRATCH);
         Files.writeString(LOG, "");
         Path directory = Files.createTempDirectory("sinkron-report");
@@ -79,9 +84,17 @@ public final class Report {
             failure.printStackTrace();
             System.exit(1);
         });
-        new Report(isShort, only, file).run(release, redis, directory);
+        Effort effort = isShort ? Effort.SHORT : Effort.LONG;
+        new Report(isShort, seconds.map(effort::within).orElse(effort), only, file).run(release, redis, directory);
         System.out.println("The report is in " + file + ", and what the systems logged in " + LOG);
         System.exit(0);
+    }
+
+    private static long seconds(String text) {
+        if (!text.matches("[0-9]{1,6}")) {
+            refuse("--seconds is '" + text + "', but must be a number from 0 to 999999");
+        }
+        return Long.parseLong(text);
     }
 
     private static void refuse(String message) {
@@ -99,11 +112,11 @@ public final class Report {
     }
 
     /** The measurements of fixed length come first, so that the contests know how much time is left for them. */
-    private void run(Optional<Path> release, String givenRedis, Path directory)
-            throws IOException, InterruptedException {
+    private void run(List<Path> release, String givenRedis, Path directory) throws IOException, InterruptedException {
         describe();
         part(Launches.NAME, Launches.TITLE, () -> Launches.measure(isShort));
         part(FailOver.NAME, FailOver.TITLE, () -> FailOver.measure(isShort ? 3 : 9));
+        part(Stability.NAME, Stability.TITLE, () -> Stability.measure(isShort ? 30_000 : 300_000, release));
         part(IdleServers.NAME, IdleServers.TITLE, () -> IdleServers.measure(isShort ? 4_000 : 30_000));
         part(IdleClients.NAME, IdleClients.TITLE, () -> IdleClients.measure(isShort ? 10_000 : 30_000, LOG));
         part(CacheBesideQueue.NAME, CacheBesideQueue.TITLE, CacheBesideQueue::measure);
@@ -167,7 +180,7 @@ public final class Report {
     }
 
     /** A JVM lives from its first contest to its last. */
-    private void runContests(RedisServers redis, Optional<Path> release, Path directory) throws IOException {
+    private void runContests(RedisServers redis, List<Path> release, Path directory) throws IOException {
         List<Contest> left = new ArrayList<>(Contests.all(isShort));
         left.removeIf(contest -> !isChosen(contest.name(), contest.seconds() > 0));
         Map<Jvm, Worker> workers = new HashMap<>();

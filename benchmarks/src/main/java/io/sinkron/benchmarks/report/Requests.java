@@ -88,11 +88,11 @@ public final class Requests {
         }
     }
 
-    /** Lock pairs at servers that the launcher has started, with its options for the JVM. */
-    public static final class LaunchedPairs extends LockPairs {
+    /** Lock pairs at servers with the JVM options for comparisons. */
+    public static final class ComparedPairs extends LockPairs {
         /** Starts the servers and opens a session. */
-        public LaunchedPairs() throws IOException, InterruptedException {
-            super(new Servers(Servers.launcher()));
+        public ComparedPairs() throws IOException, InterruptedException {
+            super(new Servers(Servers.compared()));
         }
     }
 

@@ -19,7 +19,10 @@ import java.util.stream.Stream;
 
 /** Three standalone servers, each in a process of its own. Not thread-safe. */
 final class Servers implements AutoCloseable {
-    static final Path JAR = Path.of("examples", "target", "sinkron.jar");
+    /** Names another server jar, in the JVM of a release. */
+    static final String JAR_PROPERTY = "sinkron.serverJar";
+
+    static final Path JAR = Path.of(System.getProperty(JAR_PROPERTY, "examples/target/sinkron.jar"));
     static final Path LAUNCHER = JAR.resolveSibling("sinkron");
     static final int NODES = 3;
 
@@ -58,6 +61,12 @@ final class Servers implements AutoCloseable {
     /** Returns the program {@code java -jar}, without options. */
     static List<String> plain(Path jar) throws IOException {
         return List.of(Worker.JAVA, "-jar", jar.toRealPath().toString());
+    }
+
+    /** Returns the program for a comparison with another Java server, which gets the same JVM options. */
+    static List<String> compared() {
+        return Stream.concat(Worker.serverJava().stream(), Stream.of("-jar", JAR.toString()))
+                .toList();
     }
 
     /** Returns the launcher as a program, with the JVM of {@link #plain}. */
@@ -102,6 +111,11 @@ final class Servers implements AutoCloseable {
                 Thread.sleep(RETRY_MILLIS);
             }
         }
+    }
+
+    /** Returns the addresses for Java clients. */
+    List<String> addresses() {
+        return ports.stream().skip(NODES).map(port -> "127.0.0.1:" + port).toList();
     }
 
     /** Returns a connection to a server. They are counted from 0. */

@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -51,22 +50,24 @@ public final class Worker implements AutoCloseable {
     /**
      * Starts the JVM.
      *
-     * @param release the server jar of a release, whose classes replace Sinkron's in the release's JVM
+     * @param release the jars of a release, the server's first. Their classes replace Sinkron's in the release's JVM
      * @param parent gets a directory for its files
      * @param log gets what the process says
      */
-    Worker(Entry.Jvm jvm, Effort effort, RedisServers redis, Optional<Path> release, Path parent, Path log)
+    Worker(Entry.Jvm jvm, Effort effort, RedisServers redis, List<Path> release, Path parent, Path log)
             throws IOException {
         directory = Files.createTempDirectory(parent, "worker");
         patienceMillis = effort.patienceMillis();
         List<String> command = isolatedJava(jvm.heapGibibytes(), directory);
         command.addAll(List.of("-Dsinkron.redis=" + redis.uri(), "-Dsinkron.redis.synced=" + redis.syncedUri()));
         command.add("-D" + PATIENCE + "=" + patienceMillis);
-        String classPath = System.getProperty("java.class.path");
-        command.addAll(List.of(
-                "-cp",
-                jvm.isRelease() ? release.orElseThrow() + File.pathSeparator + classPath : classPath,
-                Worker.class.getName()));
+        List<String> classPath = new ArrayList<>();
+        if (jvm.isRelease()) {
+            command.add("-D" + Servers.JAR_PROPERTY + "=" + release.get(0));
+            release.forEach(jar -> classPath.add(jar.toString()));
+        }
+        classPath.add(System.getProperty("java.class.path"));
+        command.addAll(List.of("-cp", String.join(File.pathSeparator, classPath), Worker.class.getName()));
         process = new ProcessBuilder(command)
                 .redirectError(Redirect.appendTo(log.toFile()))
                 .start();
@@ -83,6 +84,18 @@ public final class Worker implements AutoCloseable {
                 "-XX:+UseParallelGC",
                 // Under full load a single optimizing compiler gets a small share of the processors.
                 "-XX:CICompilerCount=9"));
+    }
+
+    /**
+     * Returns the beginning of a command that starts a server of any system. Like Sinkron's launcher, it uses only the
+     * quick compiler on two processors, where the optimizing compilers of three servers would be busy for minutes.
+     */
+    public static List<String> serverJava() {
+        List<String> command = java(1);
+        if (Runtime.getRuntime().availableProcessors() <= 2) {
+            command.add("-XX:TieredStopAtLevel=1");
+        }
+        return command;
     }
 
     /** As {@link #java}, for any of the systems. Their files go to a directory, and they look for no other machine. */

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
-/** Fenced locks of Hazelcast's CP subsystem, three members. */
-public final class HazelcastLocks implements Contender {
+/** Fenced locks of Hazelcast's CP subsystem, three members. Callers stay at their member. */
+public class HazelcastLocks implements Contender {
     private final List<List<FencedLock>> locks;
 
     /** Fetches each member's proxies of this many locks once, because fetching one is a command of its own. */
@@ -26,7 +26,12 @@ public final class HazelcastLocks implements Contender {
 
     @Override
     public CompletionStage<?> operate(long number) {
-        List<FencedLock> ofMember = locks.get((int) (number % locks.size()));
+        return operate(number, number);
+    }
+
+    @Override
+    public CompletionStage<?> operate(long caller, long number) {
+        List<FencedLock> ofMember = locks.get((int) (caller % locks.size()));
         FencedLock lock = ofMember.get((int) (number % ofMember.size()));
         lock.lock();
         lock.unlock();
@@ -35,4 +40,17 @@ public final class HazelcastLocks implements Contender {
 
     @Override
     public void close() {}
+
+    /** The threads move from member to member. */
+    public static final class Rotating extends HazelcastLocks {
+        /** Fetches the proxies. */
+        public Rotating() {
+            super(KEYS);
+        }
+
+        @Override
+        public CompletionStage<?> operate(long caller, long number) {
+            return super.operate(number, number);
+        }
+    }
 }

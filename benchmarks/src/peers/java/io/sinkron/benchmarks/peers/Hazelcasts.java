@@ -28,6 +28,7 @@ final class Hazelcasts {
             config.setClusterName(CLUSTER);
             config.setProperty("hazelcast.logging.type", "slf4j");
             config.setProperty("hazelcast.wait.seconds.before.join", "0");
+            config.setProperty("hazelcast.socket.bind.any", "false");
             config.getNetworkConfig()
                     .setPort(PORT)
                     .getInterfaces()

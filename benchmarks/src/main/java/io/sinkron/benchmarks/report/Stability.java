@@ -1,0 +1,96 @@
+package io.sinkron.benchmarks.report;
+
+import io.sinkron.Codec;
+import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.PutOptions;
+import io.sinkron.examples.cli.HttpConnection;
+import io.sinkron.lock.LockRequest;
+import io.sinkron.queue.MessageQueue;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Counts the elections and view changes of three healthy servers under full load. Each one means that a busy member
+ * was mistaken for a faulty one. The servers start cold and without JVM options, so their compilers add to the load.
+ */
+@NullMarked
+final class Stability {
+    static final String NAME = "stability";
+    static final String TITLE = "leader and view changes under full load";
+
+    private static final int IN_FLIGHT = 1_024;
+
+    /** The last server to become ready may still cause a change of the view. */
+    private static final long SETTLE_MILLIS = 2_000;
+
+    private Stability() {}
+
+    /** @param release the jars of a release, whose server gets the same load from this build's clients; may be empty */
+    static List<Mark> measure(long millis, List<Path> release) throws IOException, InterruptedException {
+        List<Mark> marks = new ArrayList<>(List.of(count("this build", Servers.JAR, millis)));
+        if (!release.isEmpty()) {
+            marks.add(count("the release", release.get(0), millis));
+        }
+        return marks;
+    }
+
+    private static Mark count(String build, Path jar, long millis) throws IOException, InterruptedException {
+        try (Mixed work = new Mixed(new Servers(Servers.plain(jar)))) {
+            Thread.sleep(SETTLE_MILLIS);
+            long term = highest("term", work.servers);
+            long epoch = highest("epoch", work.servers);
+            Window window = new Load(work).run(IN_FLIGHT, 0, millis);
+            long elections = highest("term", work.servers) - term;
+            long views = highest("epoch", work.servers) - epoch;
+            String what = String.format(
+                    Locale.ROOT, "%s, %d s of full load (%,.0f a second)", build, millis / 1_000, window.perSecond());
+            String counts = elections + " elections, " + views + " view changes, " + window.failed() + " failures";
+            return new Mark(what, counts, "", "", "none", Mark.verdict(elections + views + window.failed() == 0));
+        }
+    }
+
+    private static long highest(String field, Servers servers) throws IOException {
+        long highest = 0;
+        for (int node = 0; node < Servers.NODES; node++) {
+            try (HttpConnection connection = servers.connect(node)) {
+                String status = Servers.call(connection, "GET", "/cluster", "");
+                highest = Math.max(highest, Long.parseLong(Servers.member(field, status)));
+            }
+        }
+        return highest;
+    }
+
+    /** Lock pairs, queue cycles and cache writes, in equal numbers. */
+    private static final class Mixed extends Clients {
+        private final List<List<MessageQueue<byte[]>>> queues = Queues.open(clients, Queues.QUEUES);
+        private final List<CoherentCache<Long, byte[]>> caches = clients.stream()
+                .map(client -> client.cache("work", Codec.longs(), Codec.bytes()))
+                .toList();
+
+        Mixed(Servers servers) throws IOException {
+            super(servers);
+        }
+
+        @Override
+        public CompletionStage<?> operate(long caller, long number) {
+            int client = (int) (caller % clients.size());
+            return switch ((int) (number % 3)) {
+                case 0 ->
+                    clients.get(client)
+                            .locks()
+                            .withLockAsync(
+                                    LockRequest.exclusive("lock-" + caller).maxWait(MAX_WAIT),
+                                    lock -> CompletableFuture.completedFuture(null));
+                case 1 -> Queues.cycle(queues.get(client).get((int) (number % Queues.QUEUES)));
+                default ->
+                    caches.get(client).putAsync(number % KEYS, OnCluster.VALUE, PutOptions.DEFAULT, OnCluster.PATIENT);
+            };
+        }
+    }
+}
