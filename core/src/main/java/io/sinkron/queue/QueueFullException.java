@@ -6,6 +6,8 @@ import io.sinkron.SinkronException;
 /**
  * The queue, or the whole cluster, has no room for the messages: none was stored. Try again when consumers have caught
  * up. If the messages alone exceed a bound of the queue, the exception isn't {@linkplain #isRetryable retryable}.
+ * A batch with deduplication ids can be retryable although it will never fit, because its messages may be duplicates
+ * that need no room. Split such a batch.
  */
 public final class QueueFullException extends SinkronException {
     private static final long serialVersionUID = 1L;
