@@ -50,6 +50,12 @@ public final class Limits {
     /** The most locks that one call acquires. */
     public static final int MAX_LOCKS_AT_ONCE = 1_000;
 
+    /** The most records that jobs create. Operators' commands may create as many again. */
+    public static final int MAX_JOBS = 2_000;
+
+    /** The longest description of a job's failure. */
+    public static final int MAX_JOB_ERROR_BYTES = 200;
+
     // Queues
 
     /** The most messages in one send, receive or acknowledgement. */

@@ -16,6 +16,7 @@ import io.sinkron.cluster.ChangeInProgressException;
 import io.sinkron.cluster.NoSuchMemberException;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.lock.DeadlockException;
+import io.sinkron.lock.JobStateException;
 import io.sinkron.lock.LockStatus.Holder;
 import io.sinkron.lock.LockTimeoutException;
 import io.sinkron.lock.NotHolderException;
@@ -141,6 +142,7 @@ public final class Refusals {
     private static SinkronException byCode(Refusal refusal) {
         return switch (refusal.code()) {
             case "idempotency-mismatch" -> new IdempotencyMismatchException(refusal);
+            case "job-state" -> new JobStateException(refusal);
             case "outcome-unknown" -> new IndeterminateException(refusal);
             case "cancelled" -> new CancelledException(refusal);
             case "unavailable" -> new UnavailableException(refusal);

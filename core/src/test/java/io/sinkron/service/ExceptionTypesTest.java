@@ -15,6 +15,7 @@ import io.sinkron.cache.VersionMismatchException;
 import io.sinkron.cluster.ChangeInProgressException;
 import io.sinkron.cluster.NoSuchMemberException;
 import io.sinkron.lock.DeadlockException;
+import io.sinkron.lock.JobStateException;
 import io.sinkron.lock.LockOwner;
 import io.sinkron.lock.NotHolderException;
 import io.sinkron.machine.cache.CacheAnswer;
@@ -38,6 +39,9 @@ class ExceptionTypesTest {
                         Map.entry(new LockAnswer.NotHolder("a", new LockOwner("s", "o"), 1), NotHolderException.class),
                         Map.entry(new LockAnswer.WaitCancelled("a"), CancelledException.class),
                         Map.entry(new LockAnswer.TickPast("a", 1), SinkronException.class),
+                        Map.entry(
+                                new LockAnswer.WrongJobState("a", LockAnswer.WrongJobState.Reason.PAUSED),
+                                JobStateException.class),
                         Map.entry(new QueueAnswer.NoSuchQueue("q"), NoSuchQueueException.class),
                         Map.entry(new QueueAnswer.QueueFull(1), QueueFullException.class),
                         Map.entry(new QueueAnswer.StateFull(1, ""), QueueFullException.class),

@@ -2,6 +2,7 @@ package io.sinkron.wire;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.sinkron.Answer;
 import io.sinkron.Bytes;
@@ -28,6 +29,7 @@ import io.sinkron.machine.cluster.ClusterMessage;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.lock.LockMessage;
+import io.sinkron.machine.lock.LockRecord;
 import io.sinkron.machine.queue.QueueMessage;
 import io.sinkron.machine.queue.QueueReply;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
@@ -186,6 +188,22 @@ class GoldenWireTest {
         golden.check((name, bytes, level) -> {
             WireReader in = new WireReader(Bytes.wrap(bytes));
             assertEquals(horizon, ImageWire.read(in.u8(), in));
+        });
+    }
+
+    @Test
+    void jobsInSnapshots() throws Exception {
+        Golden golden = new Golden("jobs");
+        for (Object job : all(LockRecord.OfJob.class)) {
+            WireWriter out = new WireWriter();
+            ImageWire.write(out, (LockRecord) job);
+            golden.add(name(job), out.toByteArray());
+            WireReader in = new WireReader(out.toBytes());
+            assertEquals(job, ImageWire.read(in.u8(), in));
+        }
+        golden.check((name, bytes, level) -> {
+            WireReader in = new WireReader(Bytes.wrap(bytes));
+            assertInstanceOf(LockRecord.OfJob.class, ImageWire.read(in.u8(), in));
         });
     }
 

@@ -8,9 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.common.Command.CommandId;
+import io.sinkron.common.JobPlan;
 import io.sinkron.common.Limits;
 import io.sinkron.lock.CycleStep;
 import io.sinkron.lock.DeadlockPolicy;
+import io.sinkron.lock.JobRun;
+import io.sinkron.lock.JobStatus;
 import io.sinkron.lock.LastTick;
 import io.sinkron.lock.LockGraph;
 import io.sinkron.lock.LockGraph.RefusedCycle;
@@ -84,7 +87,7 @@ class LockWireProperties {
             @ForAll @Size(min = 1, max = 64) byte[] bytes, @ForAll @IntRange(min = 16, max = 51) int type) {
         for (int kind = 0; kind < 4; kind++) {
             byte[] typed = bytes.clone();
-            typed[0] = (byte) (kind == 3 ? FIRST_RECORD + type % 5 : type);
+            typed[0] = (byte) (kind == 3 ? FIRST_RECORD + type % 6 : type);
             randomBytesAreMalformedOrReencodeToThemselves(typed, kind);
         }
     }
@@ -203,6 +206,10 @@ class LockWireProperties {
                     new LockCommand.ForgetTick(text()),
                     new LockCommand.FinishTick(owner(), text(), number(), -number()),
                     new LockCommand.ReadTicks(text(), text(), random.nextInt()),
+                    new LockCommand.ReportJob(text(), new JobPlan(number(), number()), number(), run()),
+                    new LockCommand.ControlJob(text(), LockCommand.JobAction.values()[random.nextInt(4)], number()),
+                    new LockCommand.ReadJob(text(), number()),
+                    new LockCommand.ReadJobs(text(), text(), random.nextInt(), number()),
                     new LockCommand.ReadGraph(),
                     new LockCommand.ReadSessions(text()));
         }
@@ -218,6 +225,9 @@ class LockWireProperties {
                     new LockAnswer.LockViews(List.of(view(), view()), text()),
                     new LockAnswer.Ticks(List.of(tick(text()), tick(text())), text()),
                     new LockAnswer.TickPast(text(), random.nextLong()),
+                    new LockAnswer.JobView(Optional.of(job()), new JobPlan(number(), number()), number()),
+                    new LockAnswer.Jobs(List.of(job(), job()), text()),
+                    new LockAnswer.WrongJobState(text(), LockAnswer.WrongJobState.Reason.values()[random.nextInt(5)]),
                     new LockAnswer.WaitCancelled(text()),
                     new LockAnswer.SessionExpired(text()),
                     new LockAnswer.IdempotencyMismatch(text()),
@@ -264,6 +274,20 @@ class LockWireProperties {
                             tick(lock.lock()),
                             flag() ? Optional.of(id()) : Optional.empty(),
                             flag() ? Optional.of(tick(lock.lock())) : Optional.empty()));
+        }
+
+        private JobStatus job() {
+            return new JobStatus(text(), flag(), flag(), flag(), millis(), millis(), run(), run(), run());
+        }
+
+        private Optional<JobRun> run() {
+            JobRun.Outcome outcome = JobRun.Outcome.values()[random.nextInt(5)];
+            return Optional.of(new JobRun(-number(), number(), text(), text(), number(), millis(), outcome, text()))
+                    .filter(run -> flag());
+        }
+
+        private OptionalLong millis() {
+            return flag() ? OptionalLong.of(number()) : OptionalLong.empty();
         }
 
         private LastTick tick(String name) {

@@ -197,7 +197,8 @@ class LockTableExhaustiveTest {
             (hold != null ? upgrades : queue).add(wait);
             locks.add(new LockImage(lock.lock(), lock.holders(), upgrades, queue, lock.covered(), 0));
         }
-        return new LockTable.Snapshot(state.lastOrder(), state.sessions(), locks, List.of(), state.ticks());
+        return new LockTable.Snapshot(
+                state.lastOrder(), state.sessions(), locks, List.of(), state.ticks(), state.jobs());
     }
 
     /** Returns the action's command in this state; null if it would be refused or have no effect. */

@@ -11,6 +11,7 @@ import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.Setting;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.common.Command.CommandBody;
+import io.sinkron.common.JobPlan;
 import io.sinkron.common.Rights;
 import io.sinkron.lock.DeadlockPolicy;
 import io.sinkron.lock.LockMode;
@@ -139,12 +140,16 @@ class GateTest {
                 lock -> List.of(
                         propose(new LockCommand.ForceRelease(lock)),
                         propose(new LockCommand.ForgetTick(lock)),
+                        propose(new LockCommand.ReportJob(lock, JobPlan.NONE, 1, Optional.empty())),
+                        propose(new LockCommand.ControlJob(lock, LockCommand.JobAction.RUN, 1)),
+                        read(new LockCommand.ReadJob(lock, 1)),
                         read(new LockCommand.ReadLock(lock)),
                         read(new LockCommand.ReadTicks(lock, "", 1))));
         assertAllowed(
                 OWN,
                 prefix -> List.of(
                         read(new LockCommand.ReadLocks(prefix, "", 1)),
+                        read(new LockCommand.ReadJobs(prefix, "", 1, 1)),
                         read(new LockCommand.ReadTicks(prefix, "", 2)),
                         read(new LockCommand.ReadTicks(prefix, prefix, 1))));
     }
