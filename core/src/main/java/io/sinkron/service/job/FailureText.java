@@ -1,0 +1,40 @@
+package io.sinkron.service.job;
+
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+
+/** Describes an exception for a job's record. It omits messages, which would carry secrets to disks and monitors. */
+@NullMarked
+public final class FailureText {
+    /** Causes can form a cycle. */
+    private static final int MAX_CAUSES = 20;
+
+    private FailureText() {}
+
+    /** Returns the classes of an exception and of its root cause, and the first frame outside the JDK. Never throws. */
+    public static String of(Throwable thrown) {
+        try {
+            Throwable root = thrown;
+            int depth = 0;
+            for (; depth < MAX_CAUSES && root.getCause() != null; depth++) {
+                root = root.getCause();
+            }
+            return className(thrown) + (depth == 0 ? "" : " caused by " + className(root)) + place(root);
+        } catch (Throwable overridden) {
+            return className(thrown);
+        }
+    }
+
+    private static String className(Throwable thrown) {
+        String name = thrown.getClass().getName();
+        return name.substring(name.lastIndexOf('.') + 1);
+    }
+
+    private static String place(Throwable thrown) {
+        return Stream.of(thrown.getStackTrace())
+                .filter(frame -> Stream.of("java.", "jdk.", "sun.").noneMatch(frame.getClassName()::startsWith))
+                .findFirst()
+                .map(frame -> " at " + frame.getClassName() + "." + frame.getMethodName() + ":" + frame.getLineNumber())
+                .orElse("");
+    }
+}

@@ -1,0 +1,201 @@
+package io.sinkron.service.job;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sinkron.NodeId;
+import io.sinkron.Refusal;
+import io.sinkron.common.Arguments;
+import io.sinkron.common.JobPlan;
+import io.sinkron.common.Limits;
+import io.sinkron.common.Utf8;
+import io.sinkron.lock.JobRun;
+import io.sinkron.lock.JobRun.Outcome;
+import io.sinkron.lock.JobStatus;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.machine.lock.LockAnswer;
+import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.node.Call;
+import io.sinkron.runtime.Platform;
+import io.sinkron.service.Request;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the cluster's record of one job of this process up to date, and passes on requests for a rerun. No method waits
+ * for the cluster or throws its refusals. Thread-safe.
+ */
+@NullMarked
+public final class JobReporter {
+    private static final String HOST = storable(System.getenv().getOrDefault("HOSTNAME", ""), NodeId.MAX_LENGTH);
+
+    /** How long a job makes no report after the cluster had no room for its record. */
+    private static final long NO_ROOM_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    private final JobRecorder recorder;
+    private final Platform platform;
+    private final String name;
+    private final Supplier<JobPlan> plans;
+    private final Runnable read = this::read;
+    private final Map<Outcome, Long> reportedNanos = new EnumMap<>(Outcome.class);
+    private volatile @Nullable Consumer<JobStatus> onRequest;
+    private volatile long quietUntilNanos;
+    private JobPlan plan = JobPlan.NONE;
+    private long plannedMillis;
+    private long seenRequestStamp;
+
+    /** The only report that is repeated until the cluster has answered. */
+    private volatile @Nullable JobRun latest;
+
+    /** A run in progress. */
+    public interface Run {
+        /** Reports the end. Call it before the lock is released, or the run would seem lost for a moment. */
+        void end(Outcome outcome, String error);
+    }
+
+    /** @param plans returns the job's current plan; it must not block or run code of the application */
+    public JobReporter(JobRecorder recorder, String name, Supplier<JobPlan> plans) {
+        this.recorder = recorder;
+        this.platform = recorder.calls().platform();
+        this.name = name;
+        this.plans = plans;
+        this.quietUntilNanos = platform.nanos();
+    }
+
+    /**
+     * Announces the job and reads its record regularly, until {@link #stopWatching}.
+     *
+     * @param onRequest is called once for each request for a rerun, on the node's timer. It is called even if another
+     *     instance has started the run, so that this one can wait to take over
+     * @throws IllegalArgumentException if this node can't have a job of this name
+     */
+    public void watch(Consumer<JobStatus> onRequest) {
+        Arguments.name("name", name);
+        recorder.calls().require(rights -> rights.denyLock(name));
+        this.onRequest = onRequest;
+        currentPlan();
+        recorder.startPolling(read);
+    }
+
+    /** Ends the reads. Runs are still reported. */
+    public void stopWatching() {
+        onRequest = null;
+        recorder.stopPolling(read);
+    }
+
+    /** Reports that a run has started under this lock. */
+    public Run begin(LockHandle lock, long tick) {
+        String node = recorder.calls().port().status().self().value();
+        long token = lock.fencingToken();
+        long beganMillis = platform.wallMillis();
+        long beganNanos = platform.nanos();
+        boolean isFrequent = currentPlan().isFrequent();
+        if (!isFrequent) {
+            report(new JobRun(tick, token, node, HOST, beganMillis, OptionalLong.empty(), Outcome.RUNNING, ""));
+        }
+        return (outcome, error) -> {
+            long now = platform.nanos();
+            if (!isFrequent || takeSample(outcome, now)) {
+                OptionalLong duration = OptionalLong.of(TimeUnit.NANOSECONDS.toMillis(now - beganNanos));
+                String text = storable(error, Limits.MAX_JOB_ERROR_BYTES);
+                report(new JobRun(tick, token, node, HOST, beganMillis, duration, outcome, text));
+            }
+        };
+    }
+
+    private synchronized boolean takeSample(Outcome outcome, long now) {
+        Long before = reportedNanos.get(outcome);
+        boolean isDue = before == null || TimeUnit.NANOSECONDS.toMillis(now - before) >= JobPlan.FREQUENT_MILLIS;
+        if (isDue) {
+            reportedNanos.put(outcome, now);
+        }
+        return isDue;
+    }
+
+    private void report(JobRun run) {
+        synchronized (this) {
+            // A run that has lost its lock may end after its successor.
+            if (latest == null || run.fencingToken() >= latest.fencingToken()) {
+                latest = run;
+            }
+        }
+        send(Optional.of(run));
+    }
+
+    private void send(Optional<JobRun> run) {
+        if (platform.nanos() - quietUntilNanos < 0) {
+            return;
+        }
+        recorder.ask(Request.replicate(command(run)), answer -> {
+            if (answer instanceof LockAnswer.JobView) {
+                quietUntilNanos = platform.nanos() + NO_ROOM_NANOS;
+                recorder.logLimitOnce(name);
+            } else if (answer instanceof Refusal && run.isPresent()) {
+                recorder.inOneSecond(() -> {
+                    if (run.get().equals(latest)) {
+                        send(run);
+                    }
+                });
+            }
+        });
+    }
+
+    private synchronized LockCommand command(Optional<JobRun> run) {
+        JobPlan current = currentPlan();
+        return new LockCommand.ReportJob(name, current, plannedMillis, run);
+    }
+
+    private synchronized JobPlan currentPlan() {
+        JobPlan current = plans.get();
+        if (!current.equals(plan) || plannedMillis == 0) {
+            plan = current;
+            plannedMillis = platform.wallMillis();
+        }
+        return current;
+    }
+
+    private void read() {
+        LockCommand command = new LockCommand.ReadJob(name, platform.wallMillis());
+        recorder.ask((id, deadline) -> new Call.ReadStale(id, deadline, command), answer -> {
+            Consumer<JobStatus> listener = onRequest;
+            if (listener != null && answer instanceof LockAnswer.JobView stored) {
+                compare(stored, listener);
+            }
+        });
+    }
+
+    private void compare(LockAnswer.JobView stored, Consumer<JobStatus> listener) {
+        if (stored.status().isEmpty()) {
+            send(Optional.empty());
+            return;
+        }
+        quietUntilNanos = platform.nanos();
+        JobPlan own = currentPlan();
+        // A timer that is stuck at a past tick must not replace the plan of one that has moved on.
+        boolean hasOtherTick =
+                own.periodMillis() == 0 && !own.equals(stored.plan()) && own.nextMillis() > platform.wallMillis();
+        if (hasOtherTick || own.periodMillis() != stored.plan().periodMillis()) {
+            send(Optional.empty());
+        }
+        if (isNewRequest(stored.requestStamp())) {
+            listener.accept(stored.status().get());
+        }
+    }
+
+    private synchronized boolean isNewRequest(long stamp) {
+        boolean isNew = stamp > seenRequestStamp;
+        seenRequestStamp = Math.max(stamp, seenRequestStamp);
+        return isNew;
+    }
+
+    /** The round trip replaces unpaired surrogates, for which the cluster would refuse the report. */
+    private static String storable(String text, int maxBytes) {
+        return Utf8.truncate(new String(text.getBytes(UTF_8), UTF_8), maxBytes);
+    }
+}
