@@ -27,7 +27,10 @@ import org.springframework.scheduling.annotation.Scheduled;
  * <p>A call waits up to a minute for a cluster that is away. It skips a tick that is more than five minutes ahead of the
  * members' wall clocks. Each run and each skip is logged under this annotation's name, and counted by the observation
  * {@code sinkron.job}. A failed attempt, or a tick that is given up, is the finding {@code job-failed} at that instance
- * for 15 minutes, or until a run succeeds there.
+ * for 15 minutes, or until a run succeeds there, or another instance finishes the tick for which it waits.
+ *
+ * <p>Operators can see, pause and rerun the job through {@link io.sinkron.lock.JobAdministration}. A rerun calls the
+ * method on its scheduler, and repeats the latest tick.
  *
  * <p>The method may return a {@code Mono}, a {@code Flux} or a Kotlin {@code Flow}, or be a suspending function without
  * a result. Each subscription is then a call, which waits for the lock and for the result on a thread of its own.
