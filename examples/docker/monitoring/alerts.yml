@@ -86,6 +86,28 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} acquires were refused as deadlocks"
           description: The dashboard's first page shows the cycles. Let all programs take these locks in the same order.
+      # A member that is cut off has old records, so the next two rules ignore it.
+      - alert: SinkronJobFailing
+        expr: max by (job_name) (sinkron_job_failing unless on (instance) sinkron_service_ready{service="locks"} == 0) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The job {{ $labels.job_name }} is failing"
+          description: Run `sinkron job show` for the error and the instance. After a fix, `sinkron job run` repeats the latest tick.
+      - alert: SinkronJobOverdue
+        expr: max by (job_name) (sinkron_job_overdue unless on (instance) sinkron_service_ready{service="locks"} == 0) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The job {{ $labels.job_name }} is overdue"
+          description: Check that an instance schedules the job. If you have retired it, run `sinkron job forget`.
+      - alert: SinkronJobPaused
+        expr: max by (job_name) (sinkron_job_paused) > 0
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: "The job {{ $labels.job_name }} has been paused for a day"
+          description: No instance runs the job until you run `sinkron job resume`.
       - alert: SinkronBacklog
         expr: sinkron_queue_oldest_message_age_seconds > 3600
         for: 5m

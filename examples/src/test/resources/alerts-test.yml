@@ -14,6 +14,26 @@ tests:
       - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
         eval_time: 14m
         exp_samples: []
+  - name: jobs are in trouble, and a member that is cut off has old records
+    interval: 1m
+    input_series:
+      - {series: 'up{job="sinkron", instance="n1"}', values: 1x1450}
+      - {series: 'sinkron_service_ready{instance="n1", service="locks"}', values: 1x20}
+      - {series: 'sinkron_service_ready{instance="n2", service="locks"}', values: 0x20}
+      - {series: 'sinkron_job_failing{instance="n1", job_name="billing"}', values: 1x20}
+      - {series: 'sinkron_job_overdue{instance="n1", job_name="report"}', values: 1x20}
+      - {series: 'sinkron_job_overdue{instance="n2", job_name="sync"}', values: 1x20}
+      - {series: 'sinkron_job_paused{instance="n1", job_name="export"}', values: 1x1450}
+    promql_expr_test:
+      - expr: count by (alertname, job_name) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="SinkronJobFailing", job_name="billing"}', value: 1}
+          - {labels: '{alertname="SinkronJobOverdue", job_name="report"}', value: 1}
+      - expr: count by (alertname, job_name) (ALERTS{alertstate="firing"})
+        eval_time: 24h5m
+        exp_samples:
+          - {labels: '{alertname="SinkronJobPaused", job_name="export"}', value: 1}
   - name: all nodes are down
     interval: 15s
     input_series:

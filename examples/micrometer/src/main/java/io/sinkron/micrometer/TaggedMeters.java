@@ -11,6 +11,7 @@ import io.sinkron.cluster.CacheUse;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.cluster.StateContents;
+import io.sinkron.lock.JobStatus;
 import io.sinkron.queue.QueueService.QueueStatus;
 import io.sinkron.queue.QueueStats;
 import java.util.HashMap;
@@ -19,10 +20,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** The meters that come and go with members, queues, caches and kinds of refusals. Thread-safe. */
+/** The meters that come and go with members, queues, caches, jobs and kinds of refusals. Thread-safe. */
 @NullMarked
 final class TaggedMeters {
     /** Further queues are counted together. */
@@ -52,6 +54,9 @@ final class TaggedMeters {
             gauge("cache.stored.limit", "bytes", "The maxStoredBytes of a cache that has it");
     private static final Family STORED_EVICTIONS =
             counter("cache.stored.evictions", "Entries that the cluster has evicted from a cache");
+    private static final Family JOB_FAILING = gauge("job.failing", null, "Always 1: a job that is failing");
+    private static final Family JOB_OVERDUE = gauge("job.overdue", null, "Always 1: a job that is overdue");
+    private static final Family JOB_PAUSED = gauge("job.paused", null, "Always 1: a job that is paused");
     private static final Family CLIENTS = gauge("member.clients", null, "Clients of each member, as this node knows");
     private static final Family RELEASE = gauge("member.release", null, "Always 1: the release of each live member");
     private static final Family FINDINGS = gauge("findings", null, FindingMeters.HELP);
@@ -86,8 +91,9 @@ final class TaggedMeters {
     }
 
     /** Keeps the meters that are still there, so that a scrape at the same time misses none. */
-    synchronized void update(Sinkron node, List<QueueStatus> owned) {
+    synchronized void update(Sinkron node, List<QueueStatus> owned, Stream<JobStatus> jobs) {
         Map<Series, Double> read = read(node, owned);
+        jobs.forEach(job -> add(read, job));
         values.putAll(read);
         registered.forEach((registry, meters) -> {
             meters.forEach((series, meter) -> {
@@ -169,6 +175,18 @@ final class TaggedMeters {
             }
         }
         return read;
+    }
+
+    private static void add(Map<Series, Double> read, JobStatus job) {
+        if (job.isFailing()) {
+            add(read, JOB_FAILING.with("job.name", job.name()), 1);
+        }
+        if (job.isOverdue()) {
+            add(read, JOB_OVERDUE.with("job.name", job.name()), 1);
+        }
+        if (job.isPaused()) {
+            add(read, JOB_PAUSED.with("job.name", job.name()), 1);
+        }
     }
 
     private static void add(Map<Series, Double> read, CacheUse cache) {

@@ -17,6 +17,7 @@ import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -86,6 +87,29 @@ class SinkronMetricsTest {
             assertEquals(
                     15_000, simple.get("sinkron.cache.stored.limit").gauge().value());
         }
+    }
+
+    @Test
+    @Tag("slow")
+    void onlyAffectedJobsHaveMetersEvenBeyondTheFirstPage() {
+        for (int i = 0; i <= 1_000; i++) {
+            node.locks().runOnce("job-" + i, 1, lock -> {});
+            node.locks().jobs().run("job-" + i);
+        }
+        node.locks().jobs().pause("job-999");
+        SinkronMetrics meters = new SinkronMetrics(node, Duration.ZERO);
+        meters.bindTo(simple);
+        meters.refresh().join();
+        assertEquals(
+                1,
+                simple.get("sinkron.job.paused")
+                        .tag("job.name", "job-999")
+                        .gauge()
+                        .value());
+        node.locks().jobs().resume("job-999");
+        meters.refresh().join();
+        assertTrue(simple.getMeters().stream()
+                .noneMatch(meter -> meter.getId().getName().startsWith("sinkron.job")));
     }
 
     @Test

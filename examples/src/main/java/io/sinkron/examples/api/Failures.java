@@ -65,6 +65,8 @@ final class Failures {
             case "change-in-progress" ->
                 Problem.of(409, refusal.code(), "Another change of the members is not finished", detail);
             case "no-such-queue" -> Problem.of(404, refusal.code(), "There is no such queue", detail);
+            case "no-such-job" -> Problem.of(404, refusal.code(), "There is no such job", detail);
+            case "job-state" -> Problem.of(409, refusal.code(), "The job's state does not allow this", detail);
             case "not-holder" -> Problem.of(409, refusal.code(), "The lock is not held so", detail);
             case "session-expired" -> Problem.of(410, refusal.code(), "The session is over", detail);
             case "idempotency-mismatch" ->

@@ -182,12 +182,12 @@ final class LockRoutes {
     }
 
     /** A list of names in order. */
-    private interface Listing<P> {
+    interface Listing<P> {
         CompletableFuture<P> page(String prefix, String after, int limit, CallOptions options);
     }
 
     /** Reads the page that {@code prefix}, {@code after} and {@code limit} name. */
-    private static <P> Pending<P> page(Request request, Listing<P> list, Function<P, Stream<String>> names) {
+    static <P> Pending<P> page(Request request, Listing<P> list, Function<P, Stream<String>> names) {
         QueryName prefixes = QueryName.of(request, "prefix");
         QueryName afters = QueryName.of(request, "after");
         int limit = Input.limit(request);

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The table of {@code lock ticks --details}. The cluster keeps no list of jobs, so this joins last ticks, locks and
- * findings by their names. The dashboard's {@code jobs.js} does the same.
+ * The table of {@code lock ticks --details}. It joins last ticks, locks and findings by their names, so it also shows
+ * jobs that have no record.
  */
 @NullMarked
 final class JobReport {

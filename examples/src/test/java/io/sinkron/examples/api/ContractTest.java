@@ -103,6 +103,11 @@ abstract class ContractTest {
     }
 
     @Test
+    void jobsAreListedAndControlled() {
+        locks.jobsAreListedAndControlled();
+    }
+
+    @Test
     void sessionsAreListedInPages() {
         locks.sessionsAreListedInPages();
     }

@@ -223,6 +223,34 @@ final class LockScenarios extends ContractScenarios {
         }
     }
 
+    void jobsAreListedAndControlled() {
+        String prefix = fresh("job") + "-";
+        String path = "/jobs/" + prefix + "a";
+        any().call("POST", path + "/pause").is(404, "no-such-job");
+        for (String job : List.of(prefix + "a", prefix + "b")) {
+            nodes().library().locks().runOnce(job, 7, lock -> {});
+            assertTrue(any().call("POST", "/jobs/" + job + "/pause")
+                    .is(200)
+                    .body()
+                    .path("paused")
+                    .asBoolean());
+        }
+        String next =
+                any().call("GET", "/jobs?limit=1&prefix=" + prefix).is(200).text("next");
+        Answer second =
+                any().call("GET", "/jobs?prefix=" + prefix + "&after=" + next).is(200);
+        assertEquals(prefix + "b", second.body().at("/jobs/0/name").asText());
+        any().call("POST", path + "/run").is(409, "job-state");
+        any().call("DELETE", path).is(409, "job-state");
+        any().call("POST", path + "/resume").is(200);
+        any().call("POST", path + "/run").is(200);
+        assertTrue(any().call("GET", path).is(200).body().has("run_requested_at_ms"));
+        assertTrue(nodes().library().locks().runOnce(prefix + "a", 7, lock -> {}));
+        any().call("DELETE", path).is(200);
+        any().call("GET", path).is(404, "no-such-job");
+        assertFalse(nodes().library().locks().runOnce(prefix + "a", 7, lock -> {}));
+    }
+
     void sessionsAreListedInPages() {
         TreeSet<String> opened = new TreeSet<>(List.of(session(), session(), session()));
         TreeSet<String> seen = new TreeSet<>();

@@ -123,6 +123,14 @@ class RouteRightsTest {
     }
 
     @Test
+    void aServiceListsOnlyTheJobsWithItsPrefix() throws IOException {
+        assertEquals(NAMES.subList(0, 1), allowed(prefix -> isAllowed("billing", "GET /jobs?prefix=" + prefix, "")));
+        serve("t write service/billing use/a%20b*");
+        assertTrue(isAllowed("t", "GET /jobs?prefix=a%20b", ""));
+        assertFalse(isAllowed("t", "GET /jobs?prefix=a+b", ""), "the route may read this as a plus");
+    }
+
+    @Test
     void theRoleAndTheOwnerOfASessionStillCount() {
         assertTrue(isAllowed("viewer", "GET /cache/billing:a", ""));
         assertFalse(isAllowed("viewer", "POST /cache/billing:a", ""));

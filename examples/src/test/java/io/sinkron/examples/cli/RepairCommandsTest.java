@@ -12,22 +12,30 @@ import io.sinkron.Sinkron;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Specification;
+import io.sinkron.lock.JobTimer;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
+import io.sinkron.lock.Schedule;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueSettings;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -105,6 +113,47 @@ class RepairCommandsTest {
         assertPrints("cache list", "CACHE +ENTRIES +BYTES +MAX-STORED-BYTES +EVICTIONS", "products +1 +\\d+ +- +0");
         assertPrints("cache clear products", "Emptied 'products', which had 1 entry at its last count.");
         assertEquals(Optional.empty(), products.get("coffee"));
+    }
+
+    @Test
+    void aFailedJobIsFoundPausedAndRerunAfterAConfirmation() throws Exception {
+        AtomicInteger runs = new AtomicInteger();
+        Schedule daily =
+                Schedule.dailyAt(LocalTime.now(ZoneOffset.UTC).minusHours(1).withNano(0), ZoneOffset.UTC);
+        node.locks().runOnce("shop:a/b", Instant.now().minus(Duration.ofDays(2)).toEpochMilli(), lock -> {});
+        JobTimer timer = node.locks().schedule("shop:a/b", daily, (due, lock) -> {
+            runs.incrementAndGet();
+            throw new IllegalStateException("secret");
+        });
+        InputStream keyboard = System.in;
+        try (timer) {
+            for (String answer : List.of("", "\n", "no\n")) {
+                System.setIn(new ByteArrayInputStream(answer.getBytes(StandardCharsets.UTF_8)));
+                assertTrue(run(1, "job run shop:a/b").contains("no run was requested"));
+            }
+            System.setIn(new ByteArrayInputStream(" Yes\r\n".getBytes(StandardCharsets.UTF_8)));
+            assertPrints("job run shop:a/b", "An instance has picked the request up: .* by n1 .*");
+        } finally {
+            System.setIn(keyboard);
+        }
+        assertEquals(1, runs.get());
+        awaitEndOf(() -> !nodes.node(0)
+                .call("GET", "/jobs/shop:a%2Fb")
+                .body()
+                .path("failing")
+                .asBoolean());
+        assertPrints("job pause shop:a/b", "Paused 'shop:a/b'.*");
+        assertPrints("job list shop:", "JOB +STATE .*", "shop:a/b +failing,paused +\\S+Z +failed +- +\\S+Z +\\S+Z");
+        assertPrints(
+                "job show shop:a/b",
+                ">> 5 >>",
+                "last failure +failed after .*",
+                "last error +IllegalStateException at \\S+");
+        assertTrue(run(1, "job run shop:a/b --yes").contains("is paused"));
+        assertFalse(json("job resume shop:a/b").path("paused").asBoolean());
+        assertTrue(run(1, "job run shop:a/b --yes --wait-ms=300").contains("no instance has picked the request up"));
+        assertPrints("job forget shop:a/b", "Deleted the record of 'shop:a/b'.");
+        assertTrue(run(1, "job show shop:a/b").contains("no-such-job"));
     }
 
     @Test

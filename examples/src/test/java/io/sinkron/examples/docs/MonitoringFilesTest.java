@@ -9,15 +9,18 @@ import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.examples.api.Api;
 import io.sinkron.examples.http.Request;
+import io.sinkron.lock.Schedule;
 import io.sinkron.queue.Message;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -39,12 +42,18 @@ class MonitoringFilesTest {
                     .join();
             node.locks().clientSessions().releaseAsync("nobody", "nobody", "a", 1, CallOptions.DEFAULT);
             node.cache("prices", Codec.utf8(), Codec.utf8()).put("apple", "3");
+            node.locks().scheduleUntilDone("billing", Schedule.every(Duration.ofMillis(100)), (due, lock) -> {
+                node.locks().jobs().pause("billing");
+                throw new IllegalStateException("on purpose");
+            });
             served = metrics(node);
-            while (!served.contains("sinkron_refusals_total") || !served.contains("sinkron_cache_stored_entries")) {
+            while (!Stream.of("sinkron_refusals_total", "sinkron_cache_stored_entries", "sinkron_job_failing")
+                    .allMatch(served::contains)) {
                 served = metrics(node);
             }
         }
         served += "sinkron_certificate_expiry_timestamp_seconds"; // only with TLS; SecurityTest reads it
+        served += "\nsinkron_job_overdue"; // only after a minute; TaggedMetersTest reads it
         TreeSet<String> missing = new TreeSet<>();
         for (Path file : List.of(
                 FOLDER.resolve("alerts.yml"), FOLDER.resolve("dashboard.json"), Path.of("..", "docs", "metrics.md"))) {

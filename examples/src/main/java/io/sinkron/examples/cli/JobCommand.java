@@ -1,0 +1,247 @@
+package io.sinkron.examples.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Scanner;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.NullMarked;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code job}: the records of scheduled jobs. */
+@NullMarked
+@Command(name = "job", description = "Shows, pauses and reruns scheduled jobs.", synopsisSubcommandLabel = "COMMAND")
+final class JobCommand {
+    @Mixin
+    @SuppressWarnings("UnusedVariable") // picocli reads it
+    private CommonOptions common = new CommonOptions();
+
+    private abstract static class OfJob extends ReportingCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "The job, including its namespace.")
+        String name = "";
+
+        OfJob(Streams streams) {
+            super(streams);
+        }
+
+        String path(String action) {
+            return ApiClient.path("/jobs/", name, action);
+        }
+    }
+
+    /** {@code job list [PREFIX]}. */
+    @Command(name = "list", description = "Prints each job's state, its last runs, and when it is due next.")
+    static final class ListAll extends ReportingCommand {
+        @Parameters(
+                index = "0",
+                arity = "0..1",
+                paramLabel = "PREFIX",
+                description = "Lists only the jobs with this prefix.")
+        private String prefix = "";
+
+        ListAll(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            return api.pages(ApiClient.path("/jobs?limit=1000&prefix=", prefix, ""), "jobs", Integer.MAX_VALUE);
+        }
+
+        @Override
+        void print(JsonNode result, PrintStream out) {
+            Table table =
+                    new Table().row("JOB", "STATE", "LAST-RUN", "OUTCOME", "LAST-SUCCESS", "LAST-FAILURE", "NEXT-DUE");
+            for (JsonNode job : result.path("jobs")) {
+                table.row(
+                        job.path("name").asText(),
+                        state(job),
+                        time(job.at("/last_run/began_at_ms")),
+                        job.at("/last_run/outcome").asText(),
+                        time(job.at("/last_success/began_at_ms")),
+                        time(job.at("/last_failure/began_at_ms")),
+                        time(job.path("next_due_ms")));
+            }
+            table.print(out);
+        }
+    }
+
+    /** {@code job show NAME}. */
+    @Command(name = "show", description = "Prints a job's state, and the details of its last runs.")
+    static final class Show extends OfJob {
+        Show(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            return api.call("GET", path(""), null);
+        }
+
+        @Override
+        void print(JsonNode job, PrintStream out) {
+            new Table()
+                    .row("job", name)
+                    .row("state", state(job))
+                    .row("next due", time(job.path("next_due_ms")))
+                    .row("last run", describe(job.path("last_run")))
+                    .row("last success", describe(job.path("last_success")))
+                    .row("last failure", describe(job.path("last_failure")))
+                    .row("last error", job.at("/last_failure/error").asText())
+                    .print(out);
+        }
+    }
+
+    /** {@code job pause NAME}. */
+    @Command(name = "pause", description = "Pauses a job in all instances, until it is resumed.")
+    static final class Pause extends OfJob {
+        Pause(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            return api.call("POST", path("/pause"), null);
+        }
+
+        @Override
+        void print(JsonNode job, PrintStream out) {
+            out.println("Paused " + quoted(name) + ". A run that has already started continues.");
+        }
+    }
+
+    /** {@code job resume NAME}. */
+    @Command(name = "resume", description = "Ends a job's pause.")
+    static final class Resume extends OfJob {
+        Resume(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            return api.call("POST", path("/resume"), null);
+        }
+
+        @Override
+        void print(JsonNode job, PrintStream out) {
+            out.println("Resumed " + quoted(name) + ". It runs again at its next tick.");
+        }
+    }
+
+    /** {@code job forget NAME}. */
+    @Command(name = "forget", description = "Deletes a retired job's record, but not its last tick.")
+    static final class Forget extends OfJob {
+        Forget(Streams streams) {
+            super(streams);
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            return api.call("DELETE", path(""), null);
+        }
+
+        @Override
+        void print(JsonNode job, PrintStream out) {
+            out.println("Deleted the record of " + quoted(name) + ".");
+        }
+    }
+
+    /** {@code job run NAME}. */
+    @Command(name = "run", description = "Runs a job's latest tick again, and waits until an instance has started it.")
+    static final class Run extends OfJob {
+        private static final Duration POLL = Duration.ofMillis(250);
+
+        private final Streams terminal;
+
+        @Option(names = "--yes", description = "Doesn't ask for confirmation.")
+        private boolean isConfirmed;
+
+        @Option(
+                names = "--wait-ms",
+                converter = OptionValues.Millis.class,
+                defaultValue = "65000",
+                paramLabel = "MS",
+                description = "How long to wait for an instance. The request expires after a minute."
+                        + " Default: ${DEFAULT-VALUE}")
+        private long waitMillis;
+
+        Run(Streams streams) {
+            super(streams);
+            this.terminal = streams;
+        }
+
+        @Override
+        JsonNode ask(ApiClient api) {
+            if (!isConfirmed && !confirm()) {
+                throw new CommandFailure("no run was requested; answer yes, or add --yes");
+            }
+            // This read finds a server that answers.
+            api.call("GET", "/jobs?limit=1", null);
+            JsonNode job = api.callOnce("POST", path("/run"), null);
+            terminal.err().println("Requested a run. Waiting for an instance to pick it up.");
+            long before = job.at("/last_run/token").asLong();
+            long requestedNanos = System.nanoTime();
+            while (job.has("run_requested_at_ms") || job.at("/last_run/token").asLong() <= before) {
+                if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - requestedNanos) >= waitMillis) {
+                    throw new CommandFailure(
+                            job.has("run_requested_at_ms")
+                                    ? "no instance has picked the request up yet; it stays open for up to a minute"
+                                    : "no instance has reported a run, and the request has ended; check that an"
+                                            + " instance with release 0.7.0 or later schedules " + quoted(name));
+                }
+                LockSupport.parkNanos(POLL.toNanos());
+                job = api.call("GET", path(""), null);
+            }
+            return job;
+        }
+
+        private boolean confirm() {
+            terminal.err()
+                    .print("This repeats the latest tick of " + quoted(name)
+                            + ", even if it has succeeded. Run it again? [y/N] ");
+            terminal.err().flush();
+            Scanner answers = new Scanner(terminal.in(), StandardCharsets.UTF_8);
+            return answers.hasNextLine() && answers.nextLine().strip().matches("(?i)y|yes");
+        }
+
+        @Override
+        void print(JsonNode job, PrintStream out) {
+            out.println("An instance has picked the request up: " + Table.printable(describe(job.path("last_run"))));
+        }
+    }
+
+    private static String state(JsonNode job) {
+        List<String> states = new ArrayList<>(List.of("failing", "overdue", "paused"));
+        states.removeIf(flag -> !job.path(flag).asBoolean());
+        if (job.has("run_requested_at_ms")) {
+            states.add("run-requested");
+        }
+        return states.isEmpty() ? "ok" : String.join(",", states);
+    }
+
+    private static String describe(JsonNode run) {
+        if (run.isMissingNode()) {
+            return "";
+        }
+        String duration = run.has("duration_ms")
+                ? " after " + Table.time(run.path("duration_ms").asLong())
+                : "";
+        String host = run.has("host") ? " on " + run.path("host").asText() : "";
+        return run.path("outcome").asText() + duration + ", started " + time(run.path("began_at_ms")) + " by "
+                + run.path("node").asText() + host + " for the tick " + time(run.path("tick"));
+    }
+
+    private static String time(JsonNode millis) {
+        return millis.isMissingNode()
+                ? ""
+                : Instant.ofEpochSecond(millis.asLong() / 1_000).toString();
+    }
+}
