@@ -68,7 +68,7 @@ final class CertificateWatch {
                     found.computeIfAbsent(certificate, first -> EnumSet.copyOf(services))
                             .addAll(services);
                 }
-            } catch (RuntimeException e) {
+            } catch (Exception e) {
                 failures.add(Findings.missing(adapter, "certificates", e));
             }
         });

@@ -3,7 +3,6 @@ package io.sinkron.runtime;
 import io.sinkron.machine.raft.RaftEffects.Fetch;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
-import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.BiConsumer;
@@ -45,9 +44,9 @@ final class LogReader implements Runnable {
     }
 
     /** Stops the thread; the result of the present read is dropped. */
-    void stop() {
+    void stop(Platform platform) {
         isStopped = true;
-        thread.interrupt();
+        new Interrupter(platform, thread).interrupt();
     }
 
     @Override
@@ -59,7 +58,7 @@ final class LogReader implements Runnable {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (Throwable e) {
             // The interrupt of stop() aborts a read, which is no failure of the disk.
             if (!isStopped) {
                 failed.accept(e);

@@ -5,9 +5,7 @@ import io.sinkron.machine.raft.RaftEffects.SnapshotPiece;
 import io.sinkron.machine.raft.RaftMessage;
 import io.sinkron.spi.SnapshotContent;
 import java.io.IOException;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -23,34 +21,33 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class SnapshotReader {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotReader.class);
-    private static final long IDLE_SECONDS = 5;
 
     private final NodeId self;
     private final BiConsumer<NodeId, RaftMessage> ready;
-    final ThreadPoolExecutor reader;
+    private final Platform.Pool reader;
+    private volatile CompletableFuture<Void> lastRead = CompletableFuture.completedFuture(null);
+    private volatile boolean isStopped;
     private @Nullable SnapshotContent lastUnreadable;
 
     /** @param ready takes each message with its bytes, on the reading thread */
-    SnapshotReader(NodeId self, BiConsumer<NodeId, RaftMessage> ready) {
+    SnapshotReader(Platform platform, NodeId self, BiConsumer<NodeId, RaftMessage> ready) {
         this.self = self;
         this.ready = ready;
-        this.reader = new ThreadPoolExecutor(
-                1,
-                1,
-                IDLE_SECONDS,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
-                task -> {
-                    Thread thread = new Thread(task, "sinkron-" + self + "-snapshot-reader");
-                    thread.setDaemon(true);
-                    return thread;
-                },
-                new ThreadPoolExecutor.DiscardPolicy());
-        reader.allowCoreThreadTimeOut(true);
+        this.reader = platform.pool("sinkron-" + self + "-snapshot-reader", 1, Integer.MAX_VALUE);
     }
 
     void submit(SnapshotPiece piece) {
-        reader.execute(() -> read(piece));
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        lastRead = done;
+        reader.execute(() -> {
+            try {
+                if (!isStopped) {
+                    read(piece);
+                }
+            } finally {
+                done.complete(null);
+            }
+        });
     }
 
     private void read(SnapshotPiece piece) {
@@ -72,9 +69,9 @@ final class SnapshotReader {
         }
     }
 
-    /** Drops the waiting pieces. */
-    void stop() {
-        reader.getQueue().clear();
-        reader.shutdown();
+    /** Drops the waiting pieces. Done when no piece is being read. */
+    CompletableFuture<Void> stop() {
+        isStopped = true;
+        return lastRead;
     }
 }

@@ -49,9 +49,9 @@ final class SnapshotWorker implements Runnable {
     }
 
     /** Stops the thread. The result of the present step is lost, as in a crash. */
-    void stop() {
+    void stop(Platform platform) {
         isStopped = true;
-        thread.interrupt();
+        new Interrupter(platform, thread).interrupt();
     }
 
     @Override
@@ -69,7 +69,7 @@ final class SnapshotWorker implements Runnable {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             if (!isStopped) {
                 failed.accept(e);
             }

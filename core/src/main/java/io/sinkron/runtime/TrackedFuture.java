@@ -90,7 +90,7 @@ public abstract class TrackedFuture<T> extends CompletableFuture<T> {
         return code -> {
             try {
                 executor.execute(code);
-            } catch (RuntimeException | Error refused) {
+            } catch (Throwable refused) {
                 unreachable();
                 throw refused;
             }

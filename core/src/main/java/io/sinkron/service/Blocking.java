@@ -9,6 +9,7 @@ import io.sinkron.runtime.Failures;
 import io.sinkron.runtime.LoopThread;
 import io.sinkron.runtime.RevocableFuture;
 import io.sinkron.runtime.TrackedFuture;
+import io.sinkron.runtime.Waits;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -68,7 +69,7 @@ public final class Blocking {
         }
         CompletableFuture<T> stage = call.get();
         try {
-            return stage instanceof TrackedFuture<T> own ? own.await() : stage.get();
+            return stage instanceof TrackedFuture<T> own ? own.await() : Waits.get(stage);
         } catch (InterruptedException e) {
             stage.cancel(true);
             Thread.currentThread().interrupt();

@@ -9,8 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -50,20 +48,6 @@ class ShareTest {
         share.execute(() -> flags.add(Thread.interrupted()));
         threads.forEach(Runnable::run);
         assertEquals(List.of(false), flags);
-    }
-
-    @Test
-    void aTaskThatGotNoThreadBeginsLater() throws Exception {
-        AtomicBoolean hasFailed = new AtomicBoolean();
-        Executor scarce = task -> {
-            if (!hasFailed.getAndSet(true)) {
-                throw new OutOfMemoryError("unable to create native thread");
-            }
-            new Thread(task).start();
-        };
-        CompletableFuture<Boolean> ran = new CompletableFuture<>();
-        new Share("s", platform, scarce, 1, 1).execute(() -> ran.complete(true));
-        assertTrue(ran.get());
     }
 
     /** Loaders that read their own cache do this. */

@@ -44,6 +44,7 @@ class StorageThreadsTest {
     private final CompletableFuture<Thread> reading = new CompletableFuture<>();
     private volatile Callable<Object> read = List::of;
     private final StorageThreads threads = new StorageThreads(
+            new SystemPlatform("test"),
             SELF,
             "test",
             proxy(

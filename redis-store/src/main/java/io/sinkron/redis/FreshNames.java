@@ -12,6 +12,7 @@ import io.netty.resolver.dns.NoopDnsCnameCache;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
+import io.sinkron.runtime.SystemPlatform;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -139,7 +140,7 @@ final class FreshNames {
         };
         Thread asker = new Thread(lookUp, "sinkron-redis-resolver");
         asker.setDaemon(true);
-        asker.start();
+        SystemPlatform.shared().start(asker);
         return found;
     }
 }

@@ -1,5 +1,6 @@
 package io.sinkron.redis;
 
+import io.sinkron.runtime.Waits;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.QueueInfo;
 import io.sinkron.spi.StoreException;
@@ -200,7 +201,7 @@ final class QueueIndex {
                 .thenCompose(all -> {
                     try {
                         for (int i = 0; i < size; i++) {
-                            QueueReplies.info(page.get(i), replies.get(i).join())
+                            QueueReplies.info(page.get(i), Waits.join(replies.get(i)))
                                     .ifPresent(found::add);
                         }
                     } catch (MalformedMessageException e) {
@@ -222,7 +223,7 @@ final class QueueIndex {
                 .toList();
         return CompletableFuture.allOf(exist.toArray(CompletableFuture[]::new)).thenCompose(all -> {
             for (int i = 0; i < page.size(); i++) {
-                if (exist.get(i).join()) {
+                if (Waits.join(exist.get(i))) {
                     found.add(page.get(i));
                 } else {
                     unlistIfFenced(page.get(i));

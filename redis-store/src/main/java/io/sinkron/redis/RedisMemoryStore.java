@@ -6,6 +6,7 @@ import io.sinkron.Finding;
 import io.sinkron.cluster.CacheUse;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.machine.cache.Retention;
+import io.sinkron.runtime.Waits;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
@@ -124,7 +125,7 @@ final class RedisMemoryStore implements MemoryStore {
         Reading reading = known;
         boolean isCovered = true;
         for (int i = 0; isStrict && i < operations.size(); i++) {
-            List<Object> reply = replies.get(i).join();
+            List<Object> reply = Waits.join(replies.get(i));
             int code = !reply.isEmpty() && reply.get(0) instanceof byte[] text && text.length > 0 ? text[0] : 0;
             if (code == 'g' || code == 'a') {
                 reading = new Reading(connection, operations.get(i).epoch());
@@ -142,7 +143,7 @@ final class RedisMemoryStore implements MemoryStore {
     /** A memory that was never read may have lost its data. Then {@link #server} changes before any answer is used. */
     private CompletionStage<List<MemoryAnswer>> checked(
             List<CompletableFuture<List<Object>>> replies, long clusterMillis) {
-        boolean isEmpty = replies.stream().anyMatch(reply -> reply.join().size() > 2);
+        boolean isEmpty = replies.stream().anyMatch(reply -> Waits.join(reply).size() > 2);
         return isEmpty
                 ? routes.owner()
                         .checkOwner()
@@ -320,7 +321,7 @@ final class RedisMemoryStore implements MemoryStore {
         List<MemoryAnswer> answers = new ArrayList<>(replies.size());
         try {
             for (CompletableFuture<List<Object>> reply : replies) {
-                answers.add(read(reply.join(), clusterMillis));
+                answers.add(read(Waits.join(reply), clusterMillis));
             }
         } catch (MalformedMessageException e) {
             return CompletableFuture.failedFuture(new StoreException(e.getMessage(), true));
@@ -364,7 +365,7 @@ final class RedisMemoryStore implements MemoryStore {
         boolean maybeApplied = false;
         for (CompletableFuture<List<Object>> reply : replies) {
             try {
-                reply.join();
+                Waits.join(reply);
                 maybeApplied = true;
             } catch (CompletionException e) {
                 maybeApplied |= StoreErrors.of(e).isMaybeApplied();

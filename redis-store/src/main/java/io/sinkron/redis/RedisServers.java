@@ -13,6 +13,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.sinkron.CertificateExpiry;
 import io.sinkron.Finding;
 import io.sinkron.redis.RedisAddress.Host;
+import io.sinkron.runtime.Waits;
 import io.sinkron.spi.StoreException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -224,7 +225,7 @@ final class RedisServers implements AutoCloseable {
         CompletableFuture<DurabilityCheck> durability = DurabilityCheck.of(connection.async(), probe);
         return durability
                 .thenCombine(checksSlots(connection.async()), RedisServers::slots)
-                .thenCompose(slots -> prepared(connection, target, slots, durability.join()));
+                .thenCompose(slots -> prepared(connection, target, slots, Waits.join(durability)));
     }
 
     private static Slots slots(DurabilityCheck server, boolean checksSlots) {
@@ -258,7 +259,7 @@ final class RedisServers implements AutoCloseable {
         CompletableFuture<Boolean> functions = loadFunctions(redis);
         answers.add(functions);
         return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-                .thenApply(all -> server(connection, slots, functions.join(), durability));
+                .thenApply(all -> server(connection, slots, Waits.join(functions), durability));
     }
 
     /** A proxy that checks slots calls itself a single server, so only a script with keys of two slots can tell. */

@@ -9,6 +9,7 @@ import io.lettuce.core.protocol.CommandType;
 import io.lettuce.core.pubsub.RedisPubSubAdapter;
 import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
 import io.sinkron.redis.RedisAddress.Host;
+import io.sinkron.runtime.Waits;
 import io.sinkron.spi.StoreException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -124,8 +125,8 @@ final class SentinelConnection {
             link = CompletableFuture.failedFuture(error);
         }
         if (wasConnected) {
-            dialer.close(used.join().questions());
-            dialer.close(used.join().events());
+            dialer.close(Waits.join(used).questions());
+            dialer.close(Waits.join(used).events());
         }
         asksForPassword = false; // its password may have been removed
         boolean isNew = trouble.isEmpty();
@@ -186,7 +187,7 @@ final class SentinelConnection {
         CompletableFuture<List<Object>> others = optional(question(current, "SENTINELS"));
         CompletableFuture<String> listens = current.events().async().ping().toCompletableFuture();
         return CompletableFuture.allOf(state, primary, others, optional(listens.thenApply(pong -> List.of())))
-                .thenApply(all -> report(fields(state.join()), primary.join(), others.join()));
+                .thenApply(all -> report(fields(Waits.join(state)), Waits.join(primary), Waits.join(others)));
     }
 
     private Report report(Map<String, String> state, List<Object> primary, List<Object> others) {

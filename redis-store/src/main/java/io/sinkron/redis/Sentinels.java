@@ -2,6 +2,7 @@ package io.sinkron.redis;
 
 import io.sinkron.redis.RedisAddress.Host;
 import io.sinkron.redis.SentinelConnection.Report;
+import io.sinkron.runtime.Waits;
 import io.sinkron.spi.StoreException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -174,14 +175,14 @@ final class Sentinels {
     private Report newest(List<SentinelConnection> asked, List<CompletableFuture<Report>> answers) {
         List<Report> reports = answers.stream()
                 .filter(answer -> answer.isDone() && !answer.isCompletedExceptionally())
-                .map(CompletableFuture::join)
+                .map(Waits::join)
                 .toList();
         if (reports.isEmpty()) {
             String troubles =
                     asked.stream().map(SentinelConnection::trouble).distinct().collect(Collectors.joining("; "));
             StoreException none = new StoreException("no Sentinel names the primary: " + troubles, false);
             List<Throwable> failures = answers.stream()
-                    .map(answer -> answer.handle((report, error) -> error).join())
+                    .map(answer -> Waits.join(answer.handle((report, error) -> error)))
                     .toList();
             // A start tries again after a silence, but not if a Sentinel has refused the password or the name.
             if (failures.stream().noneMatch(StoreErrors::isRefusal)) {

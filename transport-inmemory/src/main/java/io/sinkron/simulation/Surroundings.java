@@ -182,7 +182,7 @@ final class Surroundings implements World {
             T value;
             try {
                 value = operation.get();
-            } catch (RuntimeException refused) {
+            } catch (Exception refused) {
                 if (!isLost) {
                     scheduler.after(back, () -> answer.completeExceptionally(refused));
                 }
@@ -205,7 +205,7 @@ final class Surroundings implements World {
                         failed.getCause() instanceof ConnectionLostException
                                 ? "connection lost, outcome unknown"
                                 : "fails: " + failed.getCause().getMessage()));
-                throw (RuntimeException) failed.getCause().fillInStackTrace();
+                throw failed.getCause().fillInStackTrace() instanceof RuntimeException unchecked ? unchecked : failed;
             }
         }
     }

@@ -74,7 +74,7 @@ final class LossNotice {
         callbacks.runAtOnce(() -> {
             try {
                 action.run();
-            } catch (RuntimeException failed) {
+            } catch (Exception failed) {
                 LOG.warn("An onLost action of the application failed", failed);
             } finally {
                 returned.complete(null);

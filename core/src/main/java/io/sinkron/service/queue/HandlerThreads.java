@@ -1,5 +1,6 @@
 package io.sinkron.service.queue;
 
+import io.sinkron.runtime.Interrupter;
 import io.sinkron.runtime.Platform;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -105,7 +106,7 @@ final class HandlerThreads {
             Thread successor = Objects.requireNonNull(factory.newThread(() -> work(true)), "the factory returned null");
             successor.setContextClassLoader(Thread.currentThread().getContextClassLoader());
             successor.start();
-        } catch (RuntimeException | Error none) {
+        } catch (Throwable none) {
             LOG.warn(
                     "The thread factory of a consumer has failed; one of the node's threads runs the handler instead",
                     none);
@@ -119,6 +120,9 @@ final class HandlerThreads {
         for (Task task = next(true); task != null; task = next(false)) {
             callThread();
             task.run(isThreadOfFactory);
+            if (!Interrupter.isThreadReusable()) {
+                return;
+            }
             thread.setContextClassLoader(loader);
             if (!isThreadOfFactory) {
                 thread.setName(name);

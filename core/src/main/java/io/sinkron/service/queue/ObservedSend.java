@@ -54,7 +54,7 @@ final class ObservedSend {
         Throwable failure = null;
         try {
             return Blocking.join(send);
-        } catch (RuntimeException | Error failed) {
+        } catch (Throwable failed) {
             failure = failed;
             throw failed;
         } finally {
@@ -72,7 +72,7 @@ final class ObservedSend {
     private void end(@Nullable Throwable failure) {
         try {
             end.ended(Optional.ofNullable(failure).map(Failures::cause));
-        } catch (RuntimeException failed) {
+        } catch (Exception failed) {
             LOG.warn("The observer of sends has failed; the send is not affected", failed);
         }
     }

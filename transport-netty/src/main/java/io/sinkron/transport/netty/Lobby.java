@@ -186,7 +186,7 @@ final class Lobby {
 
         /** Skips the work for a connection that has left its place, so that the places bound the work that waits. */
         private void compute(Runnable step) {
-            sockets.handshaker().execute(() -> {
+            sockets.handshake(() -> {
                 if (channel.isActive()) {
                     step.run();
                 }
