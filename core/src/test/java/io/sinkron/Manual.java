@@ -38,7 +38,7 @@ import javax.tools.ToolProvider;
  *   <li>Any other block holds statements. They become the method {@code run(Sinkron node)}.
  * </ul>
  *
- * <p>A block whose fence names a file after the language, such as {@code java OutboxRelay.java}, quotes that file.
+ * <p>A block whose fence names a file after the language, such as {@code java StockTable.java}, quotes that file.
  */
 public final class Manual {
     /** The root of the repository. */
@@ -53,7 +53,12 @@ public final class Manual {
             Pattern.compile("^(?:(?:public|abstract|final) )*(?:class|record|interface) (\\w+)", Pattern.MULTILINE);
 
     private static final String IMPORTS = imports(
-            "io.sinkron", "io.sinkron.cache", "io.sinkron.lock", "io.sinkron.queue", "io.sinkron.transport.inmemory");
+            "io.sinkron",
+            "io.sinkron.cache",
+            "io.sinkron.lock",
+            "io.sinkron.outbox",
+            "io.sinkron.queue",
+            "io.sinkron.transport.inmemory");
     private static final String JDK_IMPORTS = """
             import java.nio.charset.StandardCharsets; import java.sql.*; import java.time.*; import java.util.*; \
             import java.util.concurrent.*; import java.util.concurrent.locks.Lock; import javax.sql.DataSource;""";
@@ -74,6 +79,7 @@ public final class Manual {
                     "org.springframework.stereotype",
                     "org.springframework.transaction.annotation",
                     "org.springframework.transaction.event",
+                    "org.springframework.transaction.support",
                     "org.springframework.util",
                     "reactor.core.publisher")
             + "import org.springframework.cache.annotation.Cacheable;";

@@ -8,6 +8,8 @@ import io.sinkron.Manual;
 import io.sinkron.Postgres;
 import io.sinkron.Sinkron;
 import io.sinkron.transport.inmemory.TestCluster;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Instant;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
@@ -17,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,10 +31,12 @@ import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
+import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.ReflectionUtils;
 
 /** Runs the beans of jobs.md through the events that the page says they survive. */
@@ -73,7 +78,15 @@ class JobRecipesTest {
         final ConfigurableApplicationContext app;
 
         Instance(String name, boolean stalls) {
-            JdbcTemplate jdbc = new JdbcTemplate(new DriverManagerDataSource(database.url())) {
+            DataSource withoutAutoCommit = new DriverManagerDataSource(database.url()) {
+                @Override
+                public Connection getConnection() throws SQLException {
+                    Connection connection = super.getConnection();
+                    connection.setAutoCommit(false);
+                    return connection;
+                }
+            };
+            JdbcTemplate jdbc = new JdbcTemplate(withoutAutoCommit) {
                 @Override
                 public int update(String sql) {
                     if (steps.incrementAndGet() == 5 && stalls) {
@@ -86,6 +99,7 @@ class JobRecipesTest {
             app = Apps.start(
                     cluster.addClient(name),
                     jdbc,
+                    new TransactionTemplate(new DataSourceTransactionManager(withoutAutoCommit)),
                     cron,
                     loaderOf(BILLING),
                     Scheduling.class,

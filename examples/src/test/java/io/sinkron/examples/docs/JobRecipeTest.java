@@ -12,6 +12,7 @@ import io.sinkron.lock.JobTimer;
 import io.sinkron.lock.Schedule;
 import io.sinkron.transport.inmemory.TestCluster;
 import java.lang.reflect.Proxy;
+import java.sql.Connection;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
@@ -67,7 +68,10 @@ class JobRecipeTest {
         Object source = Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {DataSource.class}, (proxy, method, arguments) -> {
                     beforeStep.run();
-                    return database.connect();
+                    // As a pool without auto-commit does.
+                    Connection connection = database.connect();
+                    connection.setAutoCommit(false);
+                    return connection;
                 });
         return Manual.call(RECIPE, "scheduleBilling", instance, daily, source);
     }
