@@ -121,3 +121,25 @@ groups:
         annotations:
           summary: "The queue {{ $labels.queue }} has new dead letters"
           description: Every delivery of these messages failed. Check the consumers' logs; redrive moves the messages back from the dead-letter queue.
+      # Applications report these, in any scrape job. All instances of a service count the same table.
+      - alert: SinkronOutboxBacklog
+        expr: max without (instance, pod) (sinkron_outbox_oldest_age_seconds) > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A message has waited in the outbox of {{ $labels.job }} for {{ $value | humanizeDuration }}"
+          description: Check that the application reaches the cluster. Its log names any queue that refuses messages.
+      - alert: SinkronOutboxFailed
+        expr: max without (instance, pod) (sinkron_outbox_failed) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The outbox of {{ $labels.job }} has {{ $value | humanize }} messages that can't be sent"
+          description: Read the column error of the failed rows in sinkron_outbox, remove the cause, and set their state to waiting.
+      - alert: SinkronOutboxUnreadable
+        # Only NaN differs from itself.
+        expr: sinkron_outbox_waiting != sinkron_outbox_waiting
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} can't read its outbox"
+          description: Check the application's log, its database, and that the outbox's tables exist.

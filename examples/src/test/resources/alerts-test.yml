@@ -101,3 +101,19 @@ tests:
         eval_time: 14m
         exp_samples:
           - {labels: '{alertname="SinkronWarning", severity="warning"}', value: 1}
+  - name: one outbox is stuck, one can't be read, and one is healthy
+    interval: 1m
+    input_series:
+      - {series: 'sinkron_outbox_oldest_age_seconds{job="shop", instance="a"}', values: 0+60x9}
+      - {series: 'sinkron_outbox_oldest_age_seconds{job="shop", instance="b"}', values: 0+60x9}
+      - {series: 'sinkron_outbox_failed{job="shop", instance="a"}', values: 2x9}
+      - {series: 'sinkron_outbox_waiting{job="mail", instance="c"}', values: NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN}
+      - {series: 'sinkron_outbox_waiting{job="bank", instance="d"}', values: 3x9}
+      - {series: 'sinkron_outbox_failed{job="bank", instance="d"}', values: 0x9}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing", alertname=~"SinkronOutbox.*"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="SinkronOutboxBacklog", job="shop"}', value: 1}
+          - {labels: '{alertname="SinkronOutboxFailed", job="shop"}', value: 1}
+          - {labels: '{alertname="SinkronOutboxUnreadable", job="mail"}', value: 1}

@@ -3,15 +3,21 @@ package io.sinkron.spring;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.sinkron.Manual;
 import io.sinkron.Postgres;
 import io.sinkron.Sinkron;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -58,18 +64,24 @@ class JpaFencingRecipeTest {
         ClassLoader loader = recipe.getClassLoader();
         account = loader.loadClass(recipe.getName() + "$Account");
 
-        LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
-        factory.setResourceLoader(new DefaultResourceLoader(loader));
-        factory.setDataSource(new DriverManagerDataSource(database.url()));
-        factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
-        factory.setManagedTypes(PersistenceManagedTypes.of(account.getName()));
-        factory.afterPropertiesSet();
-        entities = factory.getObject();
+        entities = entitiesOf(new DriverManagerDataSource(database.url()), account);
 
         node = Sinkron.inMemory();
         BeanFactoryPostProcessor loading = beans -> beans.setBeanClassLoader(loader);
         app = Apps.start(node, loading, entities, JpaTransactionManager.class, Transactions.class, recipe);
         accounts = app.getBean(recipe);
+    }
+
+    /** Starts Hibernate with the class loader of the first entity. */
+    static EntityManagerFactory entitiesOf(DataSource source, Class<?>... types) {
+        LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
+        factory.setResourceLoader(new DefaultResourceLoader(types[0].getClassLoader()));
+        factory.setDataSource(source);
+        factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+        factory.setManagedTypes(
+                PersistenceManagedTypes.of(Stream.of(types).map(Class::getName).toArray(String[]::new)));
+        factory.afterPropertiesSet();
+        return factory.getObject();
     }
 
     @AfterAll
@@ -122,6 +134,33 @@ class JpaFencingRecipeTest {
     }
 
     @Test
+    void requestsTakeTheHoldersConnectionOnlyWithOpenInView() {
+        Class<?> recipe = account.getEnclosingClass();
+        BeanFactoryPostProcessor loading = beans -> beans.setBeanClassLoader(recipe.getClassLoader());
+        HikariDataSource pool = new HikariDataSource();
+        pool.setJdbcUrl(database.url());
+        pool.setMaximumPoolSize(1);
+        try (pool;
+                EntityManagerFactory managers = entitiesOf(pool, account);
+                var bank =
+                        Apps.start(node, loading, managers, JpaTransactionManager.class, Transactions.class, recipe)) {
+            EntityManager shared = SharedEntityManagerCreator.createSharedEntityManager(managers);
+            Supplier<Object> credit = () -> ReflectionTestUtils.invokeMethod(bank.getBean(recipe), "credit", 7L, 1L);
+            IntStream.range(0, 12)
+                    .mapToObj(i ->
+                            Apps.inThread(() -> i % 2 == 0 || shared.find(account, 7L) != null ? credit.get() : null))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+            assertEquals(112, balance());
+
+            try (EntityManager ofOtherRequest = managers.createEntityManager()) {
+                ofOtherRequest.find(account, 7L);
+                assertEquals(1, pool.getHikariPoolMXBean().getActiveConnections(), "the request keeps the connection");
+            }
+        }
+    }
+
+    @Test
     void theRefreshKeepsAnEarlierCreditOfTheSameTransaction() {
         inTransaction(() -> {
             credit(20);
@@ -156,15 +195,9 @@ class JpaFencingRecipeTest {
                                 .strip()));
         ClassLoader loader = recipe.getClassLoader();
         Class<?> entity = loader.loadClass(recipe.getName() + "$Account");
-        LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
-        factory.setResourceLoader(new DefaultResourceLoader(loader));
-        factory.setDataSource(new DriverManagerDataSource(versioned.url()));
-        factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
-        factory.setManagedTypes(PersistenceManagedTypes.of(entity.getName()));
-        factory.afterPropertiesSet();
         BeanFactoryPostProcessor loading = beans -> beans.setBeanClassLoader(loader);
 
-        try (EntityManagerFactory managers = factory.getObject();
+        try (EntityManagerFactory managers = entitiesOf(new DriverManagerDataSource(versioned.url()), entity);
                 var bank =
                         Apps.start(node, loading, managers, JpaTransactionManager.class, Transactions.class, recipe)) {
             EntityManager shared = SharedEntityManagerCreator.createSharedEntityManager(managers);

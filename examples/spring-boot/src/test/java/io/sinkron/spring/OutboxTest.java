@@ -222,6 +222,7 @@ class OutboxTest {
                 "-Dstory=" + story,
                 Shop.class.getName(),
                 "--spring.datasource.url=" + database.url(),
+                "--sinkron.outbox.enabled=false",
                 "--sinkron.servers=" + address));
         Manual.block(PAGE, "spring.modulith").lines().forEach(line -> arguments.add("--" + line));
         return Child.java(arguments.toArray(String[]::new));

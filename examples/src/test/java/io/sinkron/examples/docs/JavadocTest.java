@@ -25,7 +25,13 @@ class JavadocTest {
     void linksAndMarkupAreValidInEveryPackage(@TempDir Path output) throws IOException {
         List<Path> sources = new ArrayList<>();
         for (String module : List.of(
-                "core", "transport-netty", "transport-inmemory", "redis-store", "examples/micrometer", "examples")) {
+                "core",
+                "transport-netty",
+                "transport-inmemory",
+                "redis-store",
+                "examples/micrometer",
+                "examples/outbox",
+                "examples")) {
             try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
                 files.filter(file -> file.toString().endsWith(".java") && !file.endsWith("module-info.java"))
                         .forEach(sources::add);

@@ -28,7 +28,9 @@ import org.junit.jupiter.api.Test;
 class MonitoringFilesTest {
     private static final Path FOLDER = Path.of("docker", "monitoring");
     private static final Path PROMTOOL = Path.of("/usr/bin/promtool");
-    private static final Pattern METRIC = Pattern.compile("\\b(?:sinkron|jvm)_[a-z_]+");
+
+    /** Only applications have the outbox's metrics; the starter's CheckoutIT checks those. */
+    private static final Pattern METRIC = Pattern.compile("\\b(?:sinkron|jvm)_(?!outbox)[a-z_]+");
 
     @Test
     void everyMetricThatIsAskedForIsServed() throws IOException {

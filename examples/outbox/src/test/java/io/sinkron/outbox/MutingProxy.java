@@ -1,4 +1,4 @@
-package io.sinkron.examples.docs;
+package io.sinkron.outbox;
 
 import java.io.IOException;
 import java.net.InetAddress;

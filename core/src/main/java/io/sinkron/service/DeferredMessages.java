@@ -1,6 +1,9 @@
-package io.sinkron.spring;
+package io.sinkron.service;
 
+import io.sinkron.BadRequestException;
 import io.sinkron.Bytes;
+import io.sinkron.Codec;
+import io.sinkron.common.Arguments;
 import io.sinkron.common.Limits;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.QueueSettings;
@@ -8,16 +11,35 @@ import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The limits that {@link Message} documents. The queue checks them when a message is sent, which is too late to roll
- * its transaction back.
+ * Prepares messages that are sent after a transaction has committed. A queue checks its limits when a message is sent,
+ * which is too late to roll that transaction back.
  */
 @NullMarked
-final class MessageLimits {
+public final class DeferredMessages {
+    private DeferredMessages() {}
 
-    private MessageLimits() {}
+    /** Returns the message with a copy of its encoded value, or throws an {@link IllegalArgumentException}. */
+    public static <T> Message<Bytes> encode(String queue, Message<T> message, Codec.Conversion<T, byte[]> encoder) {
+        Bytes body;
+        try {
+            body = Bytes.copyOf(encoder.apply(message.value()));
+        } catch (Exception failed) {
+            throw new IllegalArgumentException(
+                    "A " + message.value().getClass().getName() + " for the queue '" + queue + "' can't be encoded",
+                    failed);
+        }
+        return new Message<>(
+                body,
+                message.headers(),
+                message.priority(),
+                message.delay(),
+                message.timeToLive(),
+                message.deduplicationId(),
+                message.group());
+    }
 
-    /** @throws IllegalArgumentException if a queue would refuse the message */
-    static void check(Message<Bytes> message) {
+    /** Throws a {@link BadRequestException} if the message exceeds a limit that {@link Message} documents. */
+    public static void check(Message<Bytes> message) {
         range("priority", message.priority(), 0, Limits.MAX_PRIORITY);
         time("delay", message.delay());
         time("timeToLive", message.timeToLive());
@@ -35,7 +57,7 @@ final class MessageLimits {
     private static void time(String name, Duration time) {
         Duration longest = Duration.ofMillis(QueueSettings.MAX_DELAY_MILLIS);
         if (time.isNegative() || time.compareTo(longest) > 0) {
-            throw new IllegalArgumentException(name + " is " + time + ", allowed are PT0S to " + longest);
+            throw Arguments.bad(name, name + " is " + time + ", allowed are PT0S to " + longest);
         }
     }
 
@@ -47,7 +69,7 @@ final class MessageLimits {
 
     private static void range(String name, long value, long least, long most) {
         if (value < least || value > most) {
-            throw new IllegalArgumentException(name + " is " + value + ", allowed are " + least + " to " + most);
+            throw Arguments.bad(name, name + " is " + value + ", allowed are " + least + " to " + most);
         }
     }
 }

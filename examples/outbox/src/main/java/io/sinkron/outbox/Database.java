@@ -1,0 +1,127 @@
+package io.sinkron.outbox;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import javax.sql.DataSource;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Runs statements on connections that it borrows briefly. Each statement commits on its own, so a process that pauses
+ * holds no lock in the database.
+ *
+ * @param timeoutSeconds when the database cancels a statement; 0 keeps the connection's own timeouts. A connection that
+ *     stays silent is given up after one and a half times as long
+ */
+@NullMarked
+record Database(DataSource source, int timeoutSeconds) {
+    interface Work<T> {
+        T run(Connection connection, Dialect dialect) throws SQLException;
+    }
+
+    interface RowMapper<T> {
+        T map(ResultSet row) throws SQLException;
+    }
+
+    private interface Undo extends AutoCloseable {
+        @Override
+        void close() throws SQLException;
+    }
+
+    <T> List<T> query(Function<Dialect, String> sql, RowMapper<T> mapper, Object... arguments) throws SQLException {
+        return borrow((connection, dialect) -> {
+            try (PreparedStatement statement = connection.prepareStatement(sql.apply(dialect))) {
+                bind(statement, dialect, arguments);
+                try (ResultSet rows = statement.executeQuery()) {
+                    List<T> results = new ArrayList<>();
+                    while (rows.next()) {
+                        results.add(mapper.map(rows));
+                    }
+                    return results;
+                }
+            }
+        });
+    }
+
+    int update(Function<Dialect, String> sql, Object... arguments) throws SQLException {
+        return borrow((connection, dialect) -> {
+            try (PreparedStatement statement = connection.prepareStatement(sql.apply(dialect))) {
+                bind(statement, dialect, arguments);
+                return statement.executeUpdate();
+            }
+        });
+    }
+
+    /** Runs a script of the jar, and returns how many rows its last statement has changed. */
+    long runScript(String name, Function<String, String> edit) throws SQLException {
+        return borrow((connection, dialect) -> {
+            try (Statement statement = connection.createStatement()) {
+                long rows = 0;
+                for (String sql : dialect.script(name)) {
+                    rows = statement.executeLargeUpdate(edit.apply(sql));
+                }
+                return rows;
+            }
+        });
+    }
+
+    private void bind(PreparedStatement statement, Dialect dialect, Object[] arguments) throws SQLException {
+        // H2 would keep the timeout for all later users of the connection.
+        if (timeoutSeconds > 0 && dialect != Dialect.H2) {
+            statement.setQueryTimeout(timeoutSeconds);
+        }
+        int index = 1;
+        for (Object argument : arguments) {
+            if (argument instanceof List<?> list && dialect.hasArrays()) {
+                String type = list.get(0) instanceof Long ? "int8" : "text";
+                statement.setArray(index++, statement.getConnection().createArrayOf(type, list.toArray()));
+            } else {
+                for (Object value : argument instanceof List<?> list ? list : List.of(argument)) {
+                    statement.setObject(index++, value);
+                }
+            }
+        }
+    }
+
+    @SuppressWarnings("try") // the resources restore the connection's settings, which not every pool does
+    private <T> T borrow(Work<T> work) throws SQLException {
+        try (Connection connection = source.getConnection();
+                Undo timeout = limitSilence(connection);
+                Undo autoCommit = enableAutoCommit(connection)) {
+            Dialect dialect = Dialect.of(connection);
+            try (Undo isolation = preventDirtyReads(connection, dialect)) {
+                return work.run(connection, dialect);
+            }
+        }
+    }
+
+    private Undo limitSilence(Connection connection) throws SQLException {
+        if (timeoutSeconds == 0) {
+            return () -> {};
+        }
+        int before = connection.getNetworkTimeout();
+        connection.setNetworkTimeout(Runnable::run, timeoutSeconds * 1_500);
+        return () -> connection.setNetworkTimeout(Runnable::run, before);
+    }
+
+    private static Undo enableAutoCommit(Connection connection) throws SQLException {
+        boolean before = connection.getAutoCommit();
+        connection.setAutoCommit(true);
+        return () -> connection.setAutoCommit(before);
+    }
+
+    /** A dirty read would send the message of a transaction that may roll back. PostgreSQL has no dirty reads. */
+    private static Undo preventDirtyReads(Connection connection, Dialect dialect) throws SQLException {
+        if (dialect == Dialect.POSTGRESQL
+                || connection.getTransactionIsolation() != Connection.TRANSACTION_READ_UNCOMMITTED) {
+            return () -> {};
+        }
+        connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+        return () -> connection.setTransactionIsolation(Connection.TRANSACTION_READ_UNCOMMITTED);
+    }
+}

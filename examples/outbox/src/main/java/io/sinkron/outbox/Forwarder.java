@@ -1,0 +1,225 @@
+package io.sinkron.outbox;
+
+import io.sinkron.BadRequestException;
+import io.sinkron.Bytes;
+import io.sinkron.common.Rights;
+import io.sinkron.queue.Message;
+import io.sinkron.queue.QueueFullException;
+import io.sinkron.service.Blocking;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Moves waiting rows to their queues. A <i>pass</i> visits the queues in the order of their names, and sends one batch
+ * to each, so a full or busy queue doesn't hold up the others. A <i>step</i> is the part of a pass that fits into one
+ * page of the table. No connection is held while the cluster is asked. One thread makes all steps.
+ */
+@NullMarked
+final class Forwarder {
+    private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
+    private static final int MAX_BATCH_BYTES = 1 << 20;
+    private static final int MAX_STEP_BYTES = 4 << 20;
+    private static final int MAX_STEP_QUEUES = 32;
+    private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
+
+    /** Stores all messages or none. */
+    interface Sender {
+        CompletableFuture<?> send(String queue, List<Message<Bytes>> messages);
+    }
+
+    private record Batch(List<RowRef> refs, List<Message<Bytes>> messages) {}
+
+    /** Slows the sends to a queue that has refused one. It is dropped when the queue has no waiting rows. */
+    private static final class Throttle {
+        final Timer nextAttempt = new Timer();
+        final Timer nextWarning = new Timer();
+        int maxRows = OutboxTable.PAGE;
+        long lastPass;
+    }
+
+    private final OutboxTable table;
+    private final Sender sender;
+    private final Duration retryDelay;
+    private final Map<String, Throttle> throttles = new HashMap<>();
+    private final Timer nextExpiryWarning = new Timer();
+    private final AtomicLong sent = new AtomicLong();
+    private final AtomicLong expired = new AtomicLong();
+
+    private long pass;
+
+    /** The last queue that this pass has visited; empty between passes. */
+    private String cursor = "";
+
+    /** Whether this pass has left rows that the next one can send without waiting. */
+    private boolean hasLeftRows;
+
+    Forwarder(OutboxTable table, Sender sender, Duration retryDelay) {
+        this.table = table;
+        this.sender = sender;
+        this.retryDelay = retryDelay;
+    }
+
+    long sent() {
+        return sent.get();
+    }
+
+    long expired() {
+        return expired.get();
+    }
+
+    /** Makes a step, and returns whether the next one should follow immediately. */
+    boolean step() throws SQLException {
+        if (cursor.isEmpty()) {
+            throttles.values().removeIf(throttle -> throttle.lastPass != pass);
+            pass++;
+            hasLeftRows = false;
+        }
+        List<RowRef> chosen = choose(table.waiting(cursor));
+        send(toBatches(table.load(chosen)));
+        return !cursor.isEmpty() || hasLeftRows;
+    }
+
+    /** Chooses the rows of this step, and moves the cursor past their queues. */
+    private List<RowRef> choose(List<RowRef> page) {
+        Map<String, List<RowRef>> byQueue =
+                page.stream().collect(Collectors.groupingBy(RowRef::queue, LinkedHashMap::new, Collectors.toList()));
+        boolean isLastPage = page.size() < OutboxTable.PAGE;
+        if (!isLastPage && byQueue.size() > 1) {
+            // The page may end within its last queue, which gets a whole batch in the next step instead.
+            byQueue.remove(page.get(page.size() - 1).queue());
+        }
+        List<RowRef> chosen = new ArrayList<>();
+        int queues = 0;
+        for (Map.Entry<String, List<RowRef>> queue : byQueue.entrySet()) {
+            if (queues == MAX_STEP_QUEUES
+                    || chosen.stream().mapToLong(RowRef::sizeBytes).sum() >= MAX_STEP_BYTES) {
+                return chosen;
+            }
+            cursor = queue.getKey();
+            if (chosen.addAll(nextBatch(queue.getKey(), queue.getValue()))) {
+                queues++;
+            }
+        }
+        if (isLastPage) {
+            cursor = "";
+        }
+        return chosen;
+    }
+
+    private List<RowRef> nextBatch(String queue, List<RowRef> waiting) {
+        int maxRows = waiting.size();
+        Throttle throttle = throttles.get(queue);
+        if (throttle != null) {
+            throttle.lastPass = pass;
+            if (!throttle.nextAttempt.isDue()) {
+                return List.of();
+            }
+            maxRows = Math.min(maxRows, throttle.maxRows);
+        }
+        int rows = 1;
+        long bytes = waiting.get(0).sizeBytes();
+        while (rows < maxRows && bytes + waiting.get(rows).sizeBytes() <= MAX_BATCH_BYTES) {
+            bytes += waiting.get(rows++).sizeBytes();
+        }
+        hasLeftRows |= rows < waiting.size() || rows == OutboxTable.PAGE;
+        return waiting.subList(0, rows);
+    }
+
+    private Map<String, Batch> toBatches(List<Row> rows) throws SQLException {
+        Map<String, Batch> batches = new LinkedHashMap<>();
+        List<RowRef> tooOld = new ArrayList<>();
+        for (Row row : rows) {
+            if (row.hasExpired()) {
+                tooOld.add(row.ref());
+                continue;
+            }
+            try {
+                Message<Bytes> message = row.toMessage();
+                Batch batch = batches.computeIfAbsent(
+                        row.ref().queue(), queue -> new Batch(new ArrayList<>(), new ArrayList<>()));
+                batch.refs().add(row.ref());
+                batch.messages().add(message);
+            } catch (IllegalArgumentException malformed) {
+                setAside(row.ref(), malformed);
+            }
+        }
+        expired.addAndGet(table.markExpired(tooOld));
+        if (!tooOld.isEmpty() && nextExpiryWarning.tryRestart(WARNING_INTERVAL)) {
+            LOG.warn("The outbox skips messages whose time to live has passed. See the rows with the state 'expired'");
+        }
+        return batches;
+    }
+
+    private void send(Map<String, Batch> batches) throws SQLException {
+        Map<String, CompletableFuture<?>> calls = new HashMap<>();
+        batches.forEach((queue, batch) -> calls.put(queue, sender.send(queue, batch.messages())));
+        List<RowRef> stored = new ArrayList<>();
+        for (Map.Entry<String, Batch> batch : batches.entrySet()) {
+            String queue = batch.getKey();
+            try {
+                await(Objects.requireNonNull(calls.get(queue)));
+                stored.addAll(batch.getValue().refs());
+                Throttle throttle = throttles.get(queue);
+                if (throttle != null) {
+                    throttle.maxRows = Math.min(OutboxTable.PAGE, 2 * throttle.maxRows);
+                }
+            } catch (RuntimeException failure) {
+                onFailure(queue, batch.getValue().refs(), failure);
+            }
+        }
+        sent.addAndGet(table.markSent(stored));
+    }
+
+    private static <T> void await(CompletableFuture<T> call) {
+        Blocking.join(() -> call);
+    }
+
+    private void onFailure(String queue, List<RowRef> batch, RuntimeException failure) throws SQLException {
+        Throttle throttle = throttles.computeIfAbsent(queue, name -> new Throttle());
+        throttle.lastPass = pass;
+        // One bad row fails its whole batch, and a batch may exceed the queue's bounds or a slow link's timeout.
+        throttle.maxRows = Math.max(1, batch.size() / 2);
+        if (batch.size() > 1 && (isInvalid(failure) || failure instanceof QueueFullException)) {
+            hasLeftRows = true;
+        } else if (isInvalid(failure)) {
+            setAside(batch.get(0), failure);
+        } else {
+            throttle.nextAttempt.set(retryDelay);
+            if (throttle.nextWarning.tryRestart(WARNING_INTERVAL)) {
+                LOG.warn(
+                        "The outbox keeps its messages for the queue '{}', and retries: {}",
+                        queue,
+                        failure.getMessage());
+            }
+        }
+    }
+
+    /** Whether the messages themselves are at fault. A missing right concerns all rows, so they keep their order. */
+    private static boolean isInvalid(RuntimeException failure) {
+        return (failure instanceof BadRequestException bad && !bad.field().equals(Rights.FIELD))
+                || (failure instanceof QueueFullException full && !full.isRetryable());
+    }
+
+    private void setAside(RowRef ref, RuntimeException failure) throws SQLException {
+        String reason = String.valueOf(failure.getMessage());
+        table.markFailed(ref, reason);
+        LOG.error(
+                "Row {} of sinkron_outbox can't be sent to the queue '{}': {}. Remove the cause, and set the row's"
+                        + " state to 'waiting'",
+                ref.id(),
+                ref.queue(),
+                reason);
+    }
+}

@@ -1,0 +1,57 @@
+package io.sinkron.outbox;
+
+import io.sinkron.Bytes;
+import io.sinkron.queue.Message;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.HexFormat;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * A row with its content. The message that a row becomes is part of the stored format: during an upgrade, relays of two
+ * releases must give it the same deduplication id.
+ *
+ * @param stored the body and the options, without headers
+ * @param age the time since the insert, by the database's clock
+ */
+@NullMarked
+record Row(RowRef ref, Message<Bytes> stored, String headers, Duration age) {
+    private static final int HASH_BYTES = 16;
+
+    boolean hasExpired() {
+        return !stored.timeToLive().isZero() && remaining(stored.timeToLive()).isZero();
+    }
+
+    /** Throws an {@link IllegalArgumentException} if the headers are malformed. */
+    Message<Bytes> toMessage() {
+        String sendId = sendId();
+        Message<Bytes> message = new Message<>(
+                stored.value(),
+                Headers.decode(headers),
+                stored.priority(),
+                remaining(stored.delay()),
+                remaining(stored.timeToLive()),
+                sendId,
+                stored.group());
+        return Headers.stamp(message, ref.key(), sendId);
+    }
+
+    private Duration remaining(Duration time) {
+        return time.compareTo(age) > 0 ? time.minus(age) : Duration.ZERO;
+    }
+
+    private String sendId() {
+        String id = stored.deduplicationId().isEmpty() ? ref.key() : stored.deduplicationId();
+        if (ref.resendToken().isEmpty()) {
+            return id;
+        }
+        try {
+            byte[] text = (ref.resendToken() + "/" + id).getBytes(StandardCharsets.UTF_8);
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(text), 0, HASH_BYTES);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("Every JDK has SHA-256", e);
+        }
+    }
+}

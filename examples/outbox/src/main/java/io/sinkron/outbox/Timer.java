@@ -1,0 +1,27 @@
+package io.sinkron.outbox;
+
+import java.time.Duration;
+import org.jspecify.annotations.NullMarked;
+
+/** Tells when something is due again. A new timer is due. */
+@NullMarked
+final class Timer {
+    private long dueNanos = System.nanoTime();
+
+    boolean isDue() {
+        return System.nanoTime() - dueNanos >= 0;
+    }
+
+    void set(Duration delay) {
+        dueNanos = System.nanoTime() + delay.toNanos();
+    }
+
+    /** Returns whether the timer is due, and if so, sets it again. */
+    boolean tryRestart(Duration delay) {
+        boolean isDue = isDue();
+        if (isDue) {
+            set(delay);
+        }
+        return isDue;
+    }
+}
