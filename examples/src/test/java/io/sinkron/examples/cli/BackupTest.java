@@ -5,12 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
-import io.sinkron.NodeId;
+import io.sinkron.FreePorts;
 import io.sinkron.cluster.NodeStatus;
-import io.sinkron.examples.http.HttpLimits;
-import io.sinkron.examples.server.HostPort;
-import io.sinkron.examples.server.NodeConfig;
-import io.sinkron.examples.server.Security;
 import io.sinkron.examples.server.ServerNode;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.queue.Message;
@@ -20,9 +16,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,7 +29,7 @@ class BackupTest {
     @Test
     void aClusterIsMadeOfTheBackupOfARunningOne() throws Exception {
         Path backup = directory.resolve("backup");
-        try (ServerNode node = start("n1", directory.resolve("n1"))) {
+        try (ServerNode node = LocalNodes.startAlone("n1", directory.resolve("n1"), FreePorts.next())) {
             enqueue(node, "saved");
             String url = "http://" + node.http();
             NodeStatus before = node.sinkron().cluster().status();
@@ -51,7 +44,7 @@ class BackupTest {
                     run(1, "cluster", "backup", backup.toString(), "--url", url).contains("is not empty"));
         }
         assertTrue(run(0, "cluster", "restore", backup.toString()).contains("as node backup"));
-        try (ServerNode restored = start("backup", backup)) {
+        try (ServerNode restored = LocalNodes.startAlone("backup", backup, FreePorts.next())) {
             var queues = restored.sinkron()
                     .queues()
                     .queuesAsync("", 10, CallOptions.DEFAULT)
@@ -72,30 +65,6 @@ class BackupTest {
                 .enqueueAsync(queue, List.of(Message.of(Bytes.utf8("hello"))), CallOptions.DEFAULT)
                 .toCompletableFuture()
                 .get(20, TimeUnit.SECONDS);
-    }
-
-    private static ServerNode start(String id, Path data) throws Exception {
-        NodeId self = NodeId.of(id);
-        HostPort address = new HostPort("127.0.0.1", LocalNodes.freePorts(1).get(0));
-        ServerNode node = ServerNode.start(new NodeConfig(
-                NodeConfig.DEFAULT_CLUSTER,
-                self,
-                new NodeConfig.Member(
-                        new TreeMap<>(Map.of(self, address)),
-                        false,
-                        address,
-                        data,
-                        Optional.empty(),
-                        "sinkron",
-                        64 << 20,
-                        Optional.empty(),
-                        true),
-                new HostPort("127.0.0.1", 0),
-                HttpLimits.DEFAULT,
-                Set.of(),
-                Security.NONE));
-        node.whenReady().toCompletableFuture().get(20, TimeUnit.SECONDS);
-        return node;
     }
 
     private static String run(int status, String... arguments) {

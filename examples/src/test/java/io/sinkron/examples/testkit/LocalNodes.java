@@ -6,15 +6,22 @@ import io.sinkron.Sinkron;
 import io.sinkron.examples.api.Api;
 import io.sinkron.examples.http.HttpLimits;
 import io.sinkron.examples.http.HttpServer;
+import io.sinkron.examples.server.HostPort;
+import io.sinkron.examples.server.NodeConfig;
+import io.sinkron.examples.server.Security;
+import io.sinkron.examples.server.ServerNode;
 import io.sinkron.transport.netty.NettyTransport;
 import io.sinkron.transport.netty.NettyTransportOptions;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
@@ -109,6 +116,31 @@ public final class LocalNodes implements AutoCloseable {
     }
 
     /** How many there are. */
+    /** Starts a server that is the only member of its cluster. */
+    public static ServerNode startAlone(String id, Path data, int port) throws Exception {
+        NodeId self = NodeId.of(id);
+        HostPort address = new HostPort("127.0.0.1", port);
+        ServerNode node = ServerNode.start(new NodeConfig(
+                NodeConfig.DEFAULT_CLUSTER,
+                self,
+                new NodeConfig.Member(
+                        new TreeMap<>(Map.of(self, address)),
+                        false,
+                        address,
+                        data,
+                        Optional.empty(),
+                        "sinkron",
+                        64 << 20,
+                        Optional.empty(),
+                        true),
+                new HostPort("127.0.0.1", 0),
+                HttpLimits.DEFAULT,
+                Set.of(),
+                Security.NONE));
+        node.whenReady().toCompletableFuture().get(20, TimeUnit.SECONDS);
+        return node;
+    }
+
     public int count() {
         return callers.size();
     }

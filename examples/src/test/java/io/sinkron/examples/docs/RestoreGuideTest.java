@@ -1,0 +1,318 @@
+package io.sinkron.examples.docs;
+
+import static io.sinkron.examples.testkit.Eventually.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.sinkron.Codec;
+import io.sinkron.FreePorts;
+import io.sinkron.Manual;
+import io.sinkron.Postgres;
+import io.sinkron.Sinkron;
+import io.sinkron.cache.CacheConfig;
+import io.sinkron.cache.CacheLoader;
+import io.sinkron.cache.CacheWriter;
+import io.sinkron.cache.CoherentCache;
+import io.sinkron.examples.cli.Cli;
+import io.sinkron.examples.server.ServerNode;
+import io.sinkron.examples.testkit.LocalNodes;
+import io.sinkron.outbox.Outbox;
+import io.sinkron.outbox.OutboxRelay;
+import io.sinkron.queue.Delivery;
+import io.sinkron.queue.Message;
+import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.QueueConsumer;
+import java.io.ByteArrayOutputStream;
+import java.io.File;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongUnaryOperator;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Follows "After a restore" in backup.md with real backups. The shop consists of the manual's recipes: the outbox, the
+ * fan-out, the idempotent handler, the write-through cache and the fenced account.
+ */
+@Tag("slow")
+@Timeout(240)
+class RestoreGuideTest {
+    private static final String PAGE = "docs/backup.md";
+    private static final Class<?> STOCK = Manual.load(Manual.file("docs/examples/StockTable.java"));
+    private static final Class<?> SHOP = Manual.load(Manual.block("docs/outbox.md", "static void placeOrder(")
+            + Manual.block("docs/recipes.md", "fanOut(")
+            + Manual.block("docs/queues.md", "static void pay(")
+            + Manual.block("docs/caches.md", "static void sell(")
+            + Manual.block("docs/fencing.md", "static long fenced("));
+
+    @TempDir
+    private Path folder;
+
+    private final Deque<AutoCloseable> started = new ArrayDeque<>();
+    private final Map<ServerNode, String> addresses = new HashMap<>();
+    private final long tick = System.currentTimeMillis();
+    private Postgres database;
+    private HikariDataSource pool;
+    private ServerNode server;
+    private Sinkron node;
+    private CoherentCache<String, Long> stock;
+
+    @BeforeEach
+    void openShop() throws Exception {
+        server = start("first");
+        connect(Postgres.database());
+        Outbox.createTables(pool);
+        database.execute(Manual.block("docs/queues.md", "CREATE TABLE handled_messages"));
+        database.execute(Manual.block("docs/fencing.md", "CREATE TABLE account"));
+        database.execute((String) STOCK.getField("TABLE").get(null));
+        database.execute("CREATE TABLE orders (id text); CREATE TABLE payments (order_id text);"
+                + "INSERT INTO stock VALUES ('pears', 100); INSERT INTO account VALUES (1, 0)");
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        while (!started.isEmpty()) {
+            started.pop().close();
+        }
+    }
+
+    @Test
+    void afterARestoreOfTheClusterEachOrderIsPaidOnceAndTheDatabaseIsIntact() throws Exception {
+        sellAndCredit(1);
+        order("a");
+        String backup = folder.resolve("restored").toString();
+        command("cluster", "backup", backup, "--url", "http://" + server.http());
+        sellAndCredit(60);
+        pay();
+        order("b");
+        assertTrue(runNewsletter());
+        node.close();
+        server.close();
+
+        assertTrue(command("cluster", "restore", backup).contains("After a restore"));
+        server = start("restored");
+        follow("cache clear");
+        resend();
+
+        connect(database);
+        sellAndCredit(1);
+        pay();
+        assertShop(40, 38, 3);
+        assertTrue(runNewsletter(), "the page warns that the cluster has forgotten the run");
+    }
+
+    @Test
+    void afterARestoreOfTheDatabaseEachOrderThatItHasIsPaidOnce() throws Exception {
+        sellAndCredit(1);
+        order("sent");
+        place("unsent");
+        pool.close();
+        Postgres backup = database.copy();
+        connect(database);
+        sellAndCredit(60);
+        pay();
+        order("lost");
+        assertTrue(runNewsletter());
+        node.close();
+
+        database = backup;
+        follow("cache clear");
+        follow("queue purge");
+        resend();
+
+        connect(backup);
+        sellAndCredit(1);
+        order("new");
+        pay();
+        assertShop(60, 98, 2);
+        assertFalse(runNewsletter(), "the page warns that the cluster remembers the run");
+    }
+
+    @Test
+    void aCopyOfTheDatabaseWorksWithAnOlderClusterOnceItsTokensAreReset() throws Exception {
+        ServerNode staging = server;
+        sellAndCredit(5);
+        server = start("production");
+        connect(database);
+        sellAndCredit(1);
+        place("production");
+        pool.close();
+
+        server = staging;
+        connect(database.copy());
+        assertTrue(assertThrows(IllegalStateException.class, this::credit)
+                .getMessage()
+                .contains("another cluster"));
+        node.close();
+        database.execute(Manual.block(PAGE, "SET lock_token = 0"));
+        follow("cache clear");
+
+        connect(database);
+        sellAndCredit(10);
+        assertEquals(84, database.number("SELECT pieces FROM stock"));
+        assertEquals(3, database.number("SELECT balance FROM account"));
+        assertEquals(0, Outbox.status(pool).waiting());
+    }
+
+    @Test
+    void theFanOutKeepsAllHeadersOfARedrivenMessage() throws Exception {
+        Message<String> message = Message.of("paid").header("idempotency-key", "7");
+        for (int i = 0; i < 31; i++) {
+            message = message.header("h" + i, "v");
+        }
+        queue("source").reconfigure(settings -> settings.deadLetterQueue("dead"));
+        queue("source").send(message);
+        queue("source").receive(1, Duration.ofSeconds(30)).get(0).reject("not now");
+        await("the message is redriven", () -> node.queues().redrive("dead", "source", 0) == 1);
+
+        started.push(Manual.call(SHOP, "fanOut", queue("source"), List.of(queue("target"))));
+        assertEquals(
+                message.headers(),
+                queue("target").receive(1, Duration.ofSeconds(30)).get(0).headers());
+    }
+
+    private void assertShop(int orders, int pears, int balance) {
+        List<String> placed = database.column("SELECT id FROM orders ORDER BY 1");
+        assertEquals(orders, placed.size());
+        assertEquals(placed, database.column("SELECT order_id FROM payments ORDER BY 1"));
+        assertEquals(pears, database.number("SELECT pieces FROM stock"));
+        assertEquals(balance, database.number("SELECT balance FROM account"));
+    }
+
+    private void place(String prefix) throws Exception {
+        for (int i = 0; i < 20; i++) {
+            Manual.call(SHOP, "placeOrder", pool, prefix + i);
+        }
+    }
+
+    private void order(String prefix) throws Exception {
+        place(prefix);
+        relay();
+    }
+
+    private void relay() throws Exception {
+        OutboxRelay relay = Manual.call(SHOP, "startRelay", node, pool);
+        try (relay) {
+            await(
+                    "all is sent",
+                    () -> database.number("SELECT count(*) FROM sinkron_outbox WHERE state <> 'sent'") == 0);
+        }
+    }
+
+    private void pay() throws Exception {
+        relay();
+        QueueConsumer fanOut = Manual.call(SHOP, "fanOut", queue("orders-placed"), List.of(queue("payments")));
+        try (fanOut) {
+            await("all is copied", () -> {
+                var stats = queue("orders-placed").stats();
+                return stats.ready() + stats.delayed() + stats.inFlight() == 0;
+            });
+        }
+        while (queue("payments").stats().ready() > 0) {
+            for (Delivery<String> payment : queue("payments").receive(100, Duration.ZERO)) {
+                Manual.call(SHOP, "pay", pool, payment);
+                payment.ack();
+            }
+        }
+    }
+
+    private void sellAndCredit(long pears) throws Exception {
+        Manual.call(SHOP, "sell", stock, "pears", pears);
+        credit();
+    }
+
+    private void credit() throws Exception {
+        Manual.call(SHOP, "update", node, pool, 1L, (LongUnaryOperator) balance -> balance + 1);
+    }
+
+    private boolean runNewsletter() throws Exception {
+        return node.locks().runOnce("newsletter", tick, lock -> {});
+    }
+
+    private MessageQueue<String> queue(String name) {
+        return node.queue(name, Codec.utf8());
+    }
+
+    /** Runs the page's psql command, with this test's database and time. */
+    private void resend() throws Exception {
+        String line = Manual.block(PAGE, "psql ")
+                .replaceFirst(
+                        "\\d{4}-[^']+",
+                        LocalDateTime.now(ZoneOffset.UTC).minusHours(1).toString())
+                .replace("-d shop", "-d '" + database.url().substring("jdbc:".length()) + "'");
+        Process psql = new ProcessBuilder("sh", "-c", line)
+                .directory(new File("outbox/src/main/resources/io/sinkron/outbox"))
+                .redirectErrorStream(true)
+                .start();
+        String said = new String(psql.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, psql.waitFor(), said);
+    }
+
+    private void follow(String text) {
+        Manual.block(PAGE, "sinkron " + text)
+                .lines()
+                .forEach(line -> command(
+                        (line.strip().substring("sinkron ".length()) + " --url http://" + server.http()).split(" ")));
+    }
+
+    /** Returns the command's standard error. */
+    private static String command(String... arguments) {
+        ByteArrayOutputStream errors = new ByteArrayOutputStream();
+        int status = Cli.run(
+                arguments,
+                Map.of(),
+                new PrintStream(OutputStream.nullOutputStream(), true, StandardCharsets.UTF_8),
+                new PrintStream(errors, true, StandardCharsets.UTF_8));
+        assertEquals(0, status, () -> errors.toString(StandardCharsets.UTF_8));
+        return errors.toString(StandardCharsets.UTF_8);
+    }
+
+    /** Restarts the application, as a client of the current server. */
+    @SuppressWarnings("unchecked")
+    private void connect(Postgres target) throws Exception {
+        if (node != null) {
+            node.close();
+            pool.close();
+        }
+        database = target;
+        pool = new HikariDataSource();
+        pool.setJdbcUrl(target.url());
+        pool.setAutoCommit(false);
+        pool.setMaximumPoolSize(2);
+        started.push(pool);
+        node = Sinkron.client().servers(List.of(addresses.get(server))).start();
+        started.push(node);
+        node.awaitReady(Duration.ofMinutes(1));
+        Object table = STOCK.getConstructor(DataSource.class).newInstance(pool);
+        stock = node.cache(CacheConfig.builder("stock", Codec.utf8(), Codec.longs())
+                .loader((CacheLoader<String, Long>) table)
+                .writer((CacheWriter<String, Long>) table)
+                .build());
+    }
+
+    private ServerNode start(String directory) throws Exception {
+        int port = FreePorts.next();
+        ServerNode created = LocalNodes.startAlone("backup", folder.resolve(directory), port);
+        addresses.put(created, "127.0.0.1:" + port);
+        started.push(created);
+        return created;
+    }
+}
