@@ -62,9 +62,10 @@ final class CoroutineWatch extends AbstractCoroutineContextElement implements Th
         // An unconfined coroutine starts within the subscription. It checks for a cancel before this watch sees it.
         CompletableFuture<Boolean> subscribed = new CompletableFuture<>();
         Flux<Object> watched = result.contextWrite(context -> Flows.inherit(context, this))
+                .doOnCancel(() -> call.beforeEachLeave(this::keepForNextJob))
                 .doOnTerminate(this::leave)
                 .doFinally(signal -> {
-                    var unused = subscribed.thenRun(this::leaveAfterJobs);
+                    var unused = subscribed.thenRun(this::leave);
                 });
         return Flux.from(subscriber -> {
             try {
@@ -88,12 +89,18 @@ final class CoroutineWatch extends AbstractCoroutineContextElement implements Th
         return method.proceeding().invoke(copy);
     }
 
-    /** Searches again after each job, because a {@code finally} block may start and cancel further ones. */
-    private void leaveAfterJobs() {
+    /**
+     * One search is not enough. A {@code finally} block may start and cancel further jobs, and a cancel passes a
+     * transaction only when the flow within it has first suspended.
+     */
+    private void keepForNextJob() {
         Stream.concat(Stream.ofNullable(body.get()), running.stream().filter(Job::isCancelled))
                 .filter(job -> !job.isCompleted())
                 .findFirst()
-                .ifPresentOrElse(job -> atEnd(job, this::leaveAfterJobs), this::leave);
+                .filter(job -> call.enter())
+                .ifPresent(job -> atEnd(job, () -> {
+                    var unused = call.leave();
+                }));
     }
 
     private void leave() {
@@ -113,7 +120,7 @@ final class CoroutineWatch extends AbstractCoroutineContextElement implements Th
     @Override
     public Unit updateThreadContext(CoroutineContext context) {
         Job job = context.get(Job.Key);
-        if (job != null && !hasLeft.get() && running.add(job)) {
+        if (job != null && running.add(job)) {
             body.compareAndSet(null, job);
             atEnd(job, () -> running.remove(job));
         }

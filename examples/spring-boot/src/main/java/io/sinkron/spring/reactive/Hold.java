@@ -18,6 +18,7 @@ final class Hold {
 
     private final Supplier<CompletableFuture<Void>> release;
     private final AtomicInteger users = new AtomicInteger(1);
+    private volatile Runnable beforeLeave = () -> {};
 
     Hold(Supplier<CompletableFuture<Void>> release) {
         this.release = release;
@@ -28,8 +29,14 @@ final class Hold {
         return users.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
     }
 
+    /** Sets a step that runs before each user leaves, and so can still add another. */
+    void beforeEachLeave(Runnable step) {
+        beforeLeave = step;
+    }
+
     /** Removes a user. For the last one, the result completes when the lock is released. It never fails. */
     CompletableFuture<Void> leave() {
+        beforeLeave.run();
         return users.decrementAndGet() == 0 ? release.get() : CompletableFuture.completedFuture(null);
     }
 
