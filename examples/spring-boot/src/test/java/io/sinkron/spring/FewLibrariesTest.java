@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 
@@ -31,7 +32,7 @@ class FewLibrariesTest {
 
     /** Is loaded from that class path. */
     @EnableAutoConfiguration
-    @EnableCaching
+    @EnableCaching(proxyTargetClass = true)
     public static class App implements Callable<String> {
         private static final CompletableFuture<String> SEEN = new CompletableFuture<>();
 
@@ -41,10 +42,16 @@ class FewLibrariesTest {
             SEEN.complete(text + " under " + CurrentLock.get().name());
         }
 
+        @CacheEvict("mails")
+        public CompletableFuture<String> forget(String text) {
+            return CompletableFuture.completedFuture(text);
+        }
+
         @Override
         public String call() throws Exception {
             try (var app = new AnnotationConfigApplicationContext(App.class)) {
                 app.getBean(Sinkron.class).queue("mails", Codec.utf8()).send("hello");
+                assertEquals("bye", app.getBean(App.class).forget("bye").get(60, TimeUnit.SECONDS));
                 String noJson = assertThrows(
                                 IllegalStateException.class,
                                 () -> app.getBean(Codecs.class).json(Long.class))

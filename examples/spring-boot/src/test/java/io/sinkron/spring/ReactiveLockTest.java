@@ -507,6 +507,36 @@ class ReactiveLockTest {
         assertEquals(List.of("rollback"), transactions.ends);
     }
 
+    /** Calls a transactional method once, and retries its result after a conflict. */
+    private static <T> Mono<T> retried(boolean isFlux, Mono<T> work) {
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        Mono<T> attempt = Mono.defer(() -> hasFailed.getAndSet(true) ? work : Mono.error(new ArithmeticException()));
+        return (isFlux ? bank.allInTransaction(attempt.flux()).singleOrEmpty() : bank.inTransaction(() -> attempt))
+                .retry(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRetriedTransactionChecksTheLock(boolean isFlux) {
+        assertInstanceOf(NotHolderException.class, failure(locked.one("a", () -> retried(isFlux, loseCurrent()))));
+        assertEquals(List.of("rollback", "rollback"), transactions.ends);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRetriedTransactionKeepsTheLockAfterACancel(boolean isFlux) {
+        Sinks.Empty<Void> ending = Sinks.empty();
+        Mono<Void> work = Mono.fromRunnable(() -> transactions.ending = ending.asMono());
+        Disposable caller = locked.one("a", () -> retried(isFlux, work)).subscribe();
+        Apps.await("the commit begins", () -> transactions.ends.contains("commit"));
+        caller.dispose();
+        try {
+            assertInstanceOf(LockTimeoutException.class, failure(locked.ifFree("a", ReactiveLockTest::done)));
+        } finally {
+            ending.tryEmitEmpty();
+        }
+    }
+
     @Test
     void aLockThatIsLostAfterItsMethodRollsTheCallersTransactionBack() {
         Mono<Void> call =
