@@ -275,14 +275,15 @@ class EventLoopTest {
 
     @Test
     void aStartThatFailsClosesTheTransportAndReleasesThePlatform() throws Exception {
-        CompletableFuture<Void> released = new CompletableFuture<>();
-        platform.after(Long.MAX_VALUE / 2, () -> released.complete(null));
+        CompletableFuture<Thread> released = new CompletableFuture<>();
+        platform.after(Long.MAX_VALUE / 2, () -> released.complete(Thread.currentThread()));
         hooks.put("start", () -> {
             throw new IllegalStateException("expected by the test");
         });
         assertThrows(IllegalStateException.class, () -> start(SELF));
         assertTrue(told.containsKey("close"));
-        released.get();
+        Thread timer = released.get();
+        timer.join();
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.github.bucket4j.distributed.remote.commands.TryConsumeCommand;
 import io.github.bucket4j.distributed.versioning.Versions;
 import io.sinkron.BadRequestException;
 import io.sinkron.Codec;
+import io.sinkron.CommonPool;
 import io.sinkron.Effort;
 import io.sinkron.Sinkron;
 import io.sinkron.UnavailableException;
@@ -222,5 +223,12 @@ class SinkronProxyManagerTest {
         assertThrows(
                 BadRequestException.class,
                 () -> bucket(member, "k".repeat(513), Duration.ofHours(1)).tryConsume(1));
+    }
+
+    @Test
+    void aWaitingCallRunsNoOtherTaskOfTheCommonPool() throws Exception {
+        Bucket bucket = bucket(member, "common pool", Duration.ofDays(20));
+        CommonPool.assertNoTaskRunsInside(number -> bucket.tryConsume(1));
+        assertEquals(0, bucket.getAvailableTokens());
     }
 }

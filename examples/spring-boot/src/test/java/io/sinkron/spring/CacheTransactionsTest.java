@@ -5,6 +5,7 @@ import static io.sinkron.spring.TwoInstances.transaction;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.sinkron.CommonPool;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -162,5 +163,14 @@ class CacheTransactionsTest {
             });
             assertEquals(failures, apps.there("logins").get(id, Integer.class));
         }
+    }
+
+    /** Such a task would join the transaction after its commit, and its writes would be lost. */
+    @Test
+    void aWaitingCallRunsNoOtherTaskOfTheCommonPool() throws Exception {
+        CommonPool.assertNoTaskRunsInside(number -> {
+            first.rateOnce(id, () -> "loaded");
+            apps.inTransaction(() -> apps.here("rates").evict(id + number));
+        });
     }
 }

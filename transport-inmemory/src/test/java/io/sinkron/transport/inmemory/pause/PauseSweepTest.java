@@ -18,7 +18,9 @@ import org.junit.jupiter.api.function.Executable;
 class PauseSweepTest {
     private static final Pattern ONLY = Pattern.compile(System.getProperty("sinkron.pauses.only", ""));
 
-    private static final Set<Races> SLOW = EnumSet.of(Races.LOCK_AND_NODE_CLOSE, Races.CONSUMER_AND_NODE_CLOSE);
+    /** Each of their trials starts and closes a node. */
+    private static final Set<Races> SLOW =
+            EnumSet.of(Races.SEND_AND_NODE_CLOSE, Races.LOCK_AND_NODE_CLOSE, Races.CONSUMER_AND_NODE_CLOSE);
 
     private final ClassLoader loader = new PausingLoader();
 

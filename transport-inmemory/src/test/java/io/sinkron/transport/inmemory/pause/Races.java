@@ -154,14 +154,16 @@ enum Races {
                     () -> stage.threads("-events").isEmpty());
         }
     },
+    SEND_AND_HALT {
+        @Override
+        Race prepare(Stage stage) {
+            return new Race(sendAsync(stage), stage.node()::halt);
+        }
+    },
     SEND_AND_NODE_CLOSE {
         @Override
         Race prepare(Stage stage) {
-            Executable send = () -> stage.queue()
-                    .sendAsync(Message.of("m"), CallOptions.DEFAULT)
-                    .exceptionally(closed -> "")
-                    .join();
-            return new Race(mayFail(send), stage.node()::close);
+            return new Race(sendAsync(stage), stage.node()::close);
         }
     },
     LOCK_AND_NODE_CLOSE {
@@ -187,6 +189,13 @@ enum Races {
     };
 
     abstract Race prepare(Stage stage);
+
+    private static Executable sendAsync(Stage stage) {
+        return mayFail(() -> stage.queue()
+                .sendAsync(Message.of("m"), CallOptions.DEFAULT)
+                .exceptionally(closed -> "")
+                .join());
+    }
 
     private static boolean hasOneMessage(Stage stage, int delivered) {
         int total = delivered + stage.queue().receive(1, Duration.ZERO).size();

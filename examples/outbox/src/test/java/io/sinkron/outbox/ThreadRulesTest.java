@@ -1,0 +1,12 @@
+package io.sinkron.outbox;
+
+import io.sinkron.ThreadRules;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+class ThreadRulesTest {
+    @Test
+    void waitsAndInterruptsAreSafe() throws IOException {
+        ThreadRules.assertKeptExcept();
+    }
+}
