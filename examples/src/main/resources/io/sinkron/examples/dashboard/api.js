@@ -8,6 +8,10 @@ const MAX_HISTORY = 20_000;
 
 /** The events of the last 15 minutes, the oldest first. */
 const history = [];
+let isHistoryRead = false;
+
+/** Whether the past events have arrived. Until then, an empty history doesn't mean that nothing has happened. */
+const hasHistory = () => isHistoryRead;
 
 /** An answer that is no success, as the server's problem document says it. */
 class Problem extends Error {
@@ -77,10 +81,18 @@ async function exists(path) {
 /** A name as one segment of a path. */
 const segment = name => encodeURIComponent(name);
 
-/** The path of a queue. A browser resolves the segments . and .., so a request for such a queue would reach another route. */
-function queuePath(name) {
-  if (name === '.' || name === '..') throw new Error(`A browser can't address the queue '${name}'`);
-  return `queues/${segment(name)}`;
+/** The path of a queue or job. A browser resolves the segments . and .., so a request for such a name would reach another route. */
+const pathOf = kind => name => {
+  if (name === '.' || name === '..') throw new Error(`A browser can't address the ${kind} '${name}'`);
+  return `${kind}s/${segment(name)}`;
+};
+const [queuePath, jobPath] = [pathOf('queue'), pathOf('job')];
+
+/** Reads all pages of a list. The path has a query already. */
+async function allPages(path) {
+  const pages = [await get(path)];
+  while (pages.at(-1).next) pages.push(await get(`${path}&after=${segment(pages.at(-1).next)}`));
+  return pages;
 }
 
 /** Calls the listener with every event {type, at_ms, node, …}; returns what ends that. */
@@ -108,6 +120,7 @@ function take(type, text) {
     seen.add(text);
   }
   history.push(event);
+  isHistoryRead = true;
   const oldest = serverNow() - HISTORY_MILLIS;
   let gone = Math.max(0, history.length - MAX_HISTORY);
   while (gone < history.length && history[gone].at_ms < oldest) gone++;
@@ -146,6 +159,7 @@ async function stream() {
         tell('live');
         pause = 250;
         history.length = 0;
+        isHistoryRead = false;
         seen = new Set();
         await read(response.body);
       }
@@ -156,4 +170,4 @@ async function stream() {
   }
 }
 
-module.exports = { history, Problem, serverNow, noteRole, mayRead, onUnauthorized, get, post, remove, exists, segment, queuePath, listen, onStream, stream };
+module.exports = { history, hasHistory, Problem, serverNow, noteRole, mayRead, onUnauthorized, get, post, remove, exists, segment, queuePath, jobPath, allPages, listen, onStream, stream };

@@ -1,6 +1,6 @@
 // The nodes: what is wrong, who leads, who owns what, and what happened in the last 15 minutes.
 
-const { get, history, segment, post, serverNow } = require('./api.js');
+const { get, history, hasHistory, segment, post, serverNow } = require('./api.js');
 const { h, s, show, bytes, number, count, clock, shortened } = require('./dom.js');
 const { headline, missing } = require('./findings.js');
 
@@ -38,10 +38,28 @@ function kind(event) {
   }
 }
 
+/** Returns each term's leader, from when any node first saw it lead until it gave up or the next term began. */
+function reigns(status, past, now) {
+  const changes = past.filter(event => event.type === 'leader' && !event.initial);
+  // Even a node's start is such a change. So without one, the asked node has known this leader all along.
+  if (!changes.some(event => event.node === status.node)) return hasHistory() ? [{ leader: status.leader, since: now - SPAN_MILLIS, until: now }] : [];
+  const all = [];
+  for (const { node, leader, term, at_ms: at } of changes) {
+    const last = all.at(-1);
+    const begins = leader && term > (last?.term ?? 0);
+    if (last && (begins || node === last.leader && leader !== node && term >= last.term)) last.until = Math.min(last.until, at);
+    if (begins) all.push({ leader, term, since: Math.max(at, now - SPAN_MILLIS), until: now });
+  }
+  // A leader that has died announces nothing.
+  if (!status.leader && all.length) all.at(-1).until = Math.min(all.at(-1).until, changes.findLast(event => event.node === status.node).at_ms);
+  return all.filter(reign => reign.since < reign.until);
+}
+
 function lanes(status) {
   const members = status.client ? [...status.members, { id: status.node, http: 'own' }] : status.members;
   const now = serverNow();
   const past = [...history].sort((a, b) => a.at_ms - b.at_ms);
+  const bars = reigns(status, past, now);
   const width = Math.max(300, box.querySelector('.lanes-box').clientWidth);
   const left = width < 600 ? 34 : 70;
   const height = 36;
@@ -55,21 +73,7 @@ function lanes(status) {
   members.forEach((member, index) => {
     const y = index * height + height / 2;
     svg.append(s('line', { class: 'lane', x1: left, x2: width - 12, y1: y, y2: y }), s('text', { x: 0, y: y + 4 }, member.id === status.node && status.client ? 'client' : shortened(member.id, 9)));
-    // Reigns are drawn as bars: from where a node begins to lead to where another does.
-    // The asked node stands in for a member that has no HTTP API, and so no events here.
-    const witness = member.http ? member.id : status.node;
-    let since = null;
-    const reign = end => since !== null && svg.append(s('line', { class: 'reign', x1: x(Math.max(since, now - SPAN_MILLIS)), x2: x(end), y1: y, y2: y }));
-    for (const event of past) {
-      if (event.type !== 'leader' || event.initial || event.node !== witness && event.leader === member.id) continue;
-      if (event.leader === member.id && since === null) since = event.at_ms;
-      else if (event.leader !== member.id && since !== null) {
-        reign(event.at_ms);
-        since = null;
-      }
-    }
-    if (since === null && member.role === 'leader') since = now - SPAN_MILLIS;
-    reign(now);
+    svg.append(...bars.filter(bar => bar.leader === member.id).map(bar => s('line', { class: 'reign', x1: x(bar.since), x2: x(bar.until), y1: y, y2: y })));
     let last = -Infinity;
     for (const event of past) {
       const what = event.node === member.id ? kind(event) : null;

@@ -81,6 +81,15 @@ const pager = (text, previous, next) => (previous || next) && h('div', { class: 
   h('button', { class: 'small', disabled: !previous, onclick: previous || null }, 'Previous'), h('span', { class: 'faint' }, text),
   h('button', { class: 'small', disabled: !next, onclick: next || null }, 'Next'));
 
+/** A term and its value, for a description list. */
+const fact = (term, ...value) => [h('dt', {}, term), h('dd', {}, value)];
+
+/** Local date and time with seconds. */
+const dateTime = millis => new Date(millis).toLocaleString([], { dateStyle: 'medium', timeStyle: 'medium' });
+
+/** A time as seen from another: "in 3 min", "12 s ago". */
+const relative = (millis, now) => Math.abs(millis - now) < 1_000 ? 'now' : millis > now ? `in ${duration(millis - now)}` : `${duration(now - millis)} ago`;
+
 /** Local time of day with seconds. */
 const clock = millis => new Date(millis).toLocaleTimeString([], { hour: '2-digit', minute: '2-digit', second: '2-digit' });
 
@@ -138,4 +147,4 @@ async function copy(text, button) {
   setTimeout(() => { button.textContent = label; }, 1_500);
 }
 
-module.exports = { h, s, duration, brief, bytes, number, count, shortened, fitted, pager, clock, show, copy };
+module.exports = { h, s, duration, brief, bytes, number, count, shortened, fitted, pager, fact, clock, dateTime, relative, show, copy };

@@ -1,23 +1,34 @@
-// The scheduled jobs. The cluster keeps no list of them, so this page joins last ticks, locks and findings by their names.
+// The scheduled jobs. Direct calls of runOnce and older releases leave no record, so this page also reads last ticks, locks and findings.
 
-const { get, segment, serverNow } = require('./api.js');
-const { h, show, count, number, duration, shortened, pager } = require('./dom.js');
+const { get, post, allPages, segment, jobPath, serverNow } = require('./api.js');
+const { h, show, count, number, duration, shortened, pager, fact, dateTime, relative } = require('./dom.js');
 const { card, listed } = require('./findings.js');
 
 const ROWS = 25;
 const MAX_TICKS = 1_000;
 const MAX_LOCKS = 200;
+/** A request for a rerun expires after a minute. */
+const RERUN_MILLIS = 65_000;
 
 let box;
 let frame;
 let prefix = '';
 let page = 0;
+/** The reruns that this tab has requested, by the job's name. */
+const reruns = new Map();
 
 const isAboutJob = finding => finding.code.startsWith('job-') || finding.code === 'run-once-refused';
 
 /** A tick is any number. As milliseconds since 1970, those of 13 digits lie in the years 2001 to 2286. */
 const isTime = tick => tick >= 1e12 && tick < 1e13;
-const time = millis => new Date(millis).toLocaleString([], { dateStyle: 'medium', timeStyle: 'medium' });
+const tickText = tick => isTime(tick) ? dateTime(tick) : Number.isSafeInteger(tick) ? String(tick) : `about ${tick}`;
+const when = millis => h('span', { title: dateTime(millis) }, relative(millis, serverNow()));
+const where = run => run.host ?? run.node;
+
+/** Returns the records by name; null during an upgrade, while the server or the cluster has none. */
+const readRecords = () => allPages(`jobs?limit=1000&prefix=${segment(prefix)}`)
+  .then(pages => new Map(pages.flatMap(each => each.jobs).map(job => [job.name, job])))
+  .catch(problem => problem.status === 404 || problem.status === 400 ? null : Promise.reject(problem));
 
 /** Reads the first page of ticks or locks. Its find() asks the server for a name that may be on a later page. */
 async function firstPage(list, key, limit) {
@@ -35,40 +46,94 @@ function headline(jobs, hasMore, troubled, unasked) {
   const all = `${number(jobs)}${hasMore ? ' or more' : ''} scheduled job${jobs === 1 ? '' : 's'}`;
   const none = prefix ? 'No job has such a name' : 'No scheduled job has run yet';
   return [
-    h('h1', {}, troubled ? `${number(troubled)} of ${all} ${troubled === 1 ? 'has' : 'have'} findings` : jobs ? all : none),
-    h('p', { class: 'faint' }, 'A last tick is no proof of success. A client keeps its own findings, such as a failed run, so they are missing here.',
-      unasked.length > 0 && ` So are those of ${listed(unasked)}, which this node can't ask.`)];
+    h('h1', {}, troubled ? `${number(troubled)} of ${all} need${troubled === 1 ? 's' : ''} attention` : jobs ? all : none),
+    unasked.length > 0 && h('p', { class: 'faint' }, `This node can't ask ${listed(unasked)} for findings.`)];
 }
 
-function tickCells(last) {
-  if (!last) return [h('td', { class: 'faint' }, 'none'), h('td')];
-  const digits = Number.isSafeInteger(last.tick) ? String(last.tick) : `about ${last.tick}`;
-  return [
-    h('td', {}, isTime(last.tick) ? [time(last.tick), h('small', {}, digits)] : digits),
-    h('td', { title: time(last.began_at_ms) }, `${duration(serverNow() - last.began_at_ms)} ago`)];
+async function rerun(name) {
+  if (!await frame.confirm(`Run ${name} again?`, 'This repeats its latest tick, even if that has succeeded and the job otherwise runs at most once.', 'Run again')) return;
+  const job = await frame.act(() => post(`${jobPath(name)}/run`), 'A run is requested');
+  if (job) reruns.set(name, { token: job.last_run?.token ?? 0, at: serverNow() });
 }
 
-function holderCell(lock, findings) {
+/** Says whether an instance has picked a request up, until the job's following run. */
+function rerunText(job) {
+  const asked = reruns.get(job.name);
+  const run = job.last_run;
+  if (job.run_requested_at_ms) return 'rerun waits for an instance';
+  if (!asked) return null;
+  if (!(run?.token > asked.token)) return serverNow() - asked.at < RERUN_MILLIS && !job.paused ? 'rerun waits for an instance' : 'no instance picked the rerun up';
+  if (run.began_at_ms - asked.at < RERUN_MILLIS) return `rerun picked up by ${shortened(where(run), 24)}`;
+  reruns.delete(job.name);
+  return null;
+}
+
+function openDetails({ name, job, tick }) {
+  const part = (title, run) => run && [h('h3', {}, title), h('dl', {},
+    fact('Outcome', run.outcome), fact('Tick', tickText(run.tick)), fact('Started', dateTime(run.began_at_ms)),
+    run.duration_ms !== undefined && fact('Duration', duration(run.duration_ms)),
+    fact('Node', run.node), run.host && fact('Host', run.host), run.error && fact('Error', h('code', {}, run.error)))];
+  frame.closeDetails();
+  frame.details(name,
+    h('dl', {}, tick && [fact('Last tick', tickText(tick.tick)), fact('Recorded', dateTime(tick.began_at_ms))], job?.next_due_ms && fact('Next due', dateTime(job.next_due_ms))),
+    part('Last run', job?.last_run), part('Last success', job?.last_success), part('Last failure', job?.last_failure));
+}
+
+function stateCell({ job, findings }) {
+  const states = [
+    ...['failing', 'overdue', 'paused'].filter(flag => job?.[flag]).map(flag => h('b', { class: flag === 'paused' ? 'warning' : 'error' }, flag)),
+    ...findings.map(finding => h('b', { class: finding.severity }, finding.code))];
+  const note = job && rerunText(job);
+  return h('td', {}, states.length ? states : h('span', { class: 'faint' }, job ? 'ok' : 'no record'), note && h('small', {}, note));
+}
+
+function lastRunCell({ job, tick, lock, findings }) {
+  const run = job?.last_run;
   const holder = lock?.holders[0];
-  if (!holder) return h('td', { class: 'faint' }, 'not running');
-  const who = holder.label ?? holder.owner;
-  return h('td', { class: 'text', title: who }, h('span', { class: findings.length ? 'dot warn' : 'dot good' }), ` ${shortened(who, 48)}`,
-    lock.waiters.length > 0 && h('small', {}, count(lock.waiters.length, 'waiter')));
+  if (holder) {
+    const isReported = run?.outcome === 'running';
+    const who = isReported ? where(run) : holder.label ?? holder.owner;
+    return h('td', { class: 'text', title: who }, h('span', { class: findings.length ? 'dot warn' : 'dot good' }), ` running at ${shortened(who, 32)}`,
+      isReported && h('small', {}, 'started ', when(run.began_at_ms)), lock.waiters.length > 0 && h('small', {}, count(lock.waiters.length, 'waiter')));
+  }
+  if (!run) return h('td', { class: 'text faint' }, tick ? ['outcome unknown', h('small', {}, `tick ${tickText(tick.tick)}`)] : 'none');
+  return h('td', { class: 'text' }, `${run.outcome} `, when(run.began_at_ms), h('small', {}, run.duration_ms !== undefined && `${duration(run.duration_ms)} `, `at ${shortened(where(run), 32)}`));
 }
 
-const row = (name, last, lock, findings) => h('tr', { 'data-key': name },
-  h('td', { class: 'text', title: name }, shortened(name, 60)), tickCells(last), holderCell(lock, findings),
-  h('td', {}, findings.map(finding => h('b', { class: finding.severity }, finding.code))));
+function buttons({ name, job, tick, lock }) {
+  const [action, label] = job?.paused ? ['resume', 'Resume'] : ['pause', 'Pause'];
+  const canRun = (tick || job.last_run) && !job?.paused && !job?.run_requested_at_ms && !lock?.holders.length;
+  return h('div', { class: 'buttons', 'data-needs': 'write' },
+    h('button', { class: 'small', onclick: () => frame.act(() => post(`${jobPath(name)}/${action}`), `The job is ${action}d`) }, label),
+    h('button', { class: 'small danger', 'data-needs': 'admin', disabled: !canRun, onclick: () => rerun(name) }, 'Rerun'));
+}
+
+function row(entry, hasRecords) {
+  const { name, job, tick } = entry;
+  const failure = job?.last_failure;
+  return h('tr', { 'data-key': name },
+    h('td', { class: 'text', title: name }, h('button', { class: 'link', onclick: () => openDetails(entry) }, shortened(name, 60))),
+    stateCell(entry), lastRunCell(entry),
+    h('td', {}, job?.last_success && when(job.last_success.began_at_ms)),
+    h('td', { class: 'text' }, failure && [when(failure.began_at_ms), h('small', { title: failure.error }, shortened(failure.error?.split(' at ')[0] ?? failure.outcome, 48))]),
+    h('td', {}, !job?.paused && job?.next_due_ms && when(job.next_due_ms)),
+    h('td', {}, hasRecords && (job || tick) && buttons(entry)));
+}
 
 async function refresh() {
-  const [ticks, locks, report] = await Promise.all([firstPage('ticks', 'name', MAX_TICKS), firstPage('locks', 'lock', MAX_LOCKS), get('findings?scope=cluster')]);
+  const [records, ticks, locks, report] = await Promise.all([readRecords(), firstPage('ticks', 'name', MAX_TICKS), firstPage('locks', 'lock', MAX_LOCKS), get('findings?scope=cluster')]);
   const findings = report.findings.filter(finding => isAboutJob(finding) && finding.subject.startsWith(prefix));
-  const troubled = new Set(findings.map(finding => finding.subject));
-  const names = [...new Set([...troubled, ...ticks.names])];
+  const namesOf = test => [...records?.values() ?? []].filter(test).map(job => job.name);
+  const troubled = new Set([...namesOf(job => job.failing || job.overdue), ...findings.map(finding => finding.subject)]);
+  // The count of a job's attempts is stored as a tick, but is no job.
+  const others = [...namesOf(() => true), ...ticks.names.filter(name => !name.endsWith('#attempts'))].sort();
+  const names = [...new Set([...troubled, ...namesOf(job => job.paused || reruns.has(job.name)), ...others])];
   page = Math.max(0, Math.min(page, Math.ceil(names.length / ROWS) - 1));
   const [first, end] = [page * ROWS, Math.min(names.length, (page + 1) * ROWS)];
   const shown = names.slice(first, end);
-  const rows = await Promise.all(shown.map(async name => row(name, await ticks.find(name), await locks.find(name), findings.filter(finding => finding.subject === name))));
+  const rows = await Promise.all(shown.map(async name => row({
+    name, job: records?.get(name), tick: await ticks.find(name), lock: await locks.find(name), findings: findings.filter(finding => finding.subject === name),
+  }, records !== null)));
   const turn = step => () => {
     page += step;
     frame.refresh();
@@ -78,7 +143,8 @@ async function refresh() {
   show(box.querySelector('tbody'), rows);
   show(box.querySelector('.pages'), pager(`${number(first + 1)} to ${number(end)} of ${number(names.length)}`, page > 0 && turn(-1), end < names.length && turn(1)));
   show(box.querySelector('.rest'), ticks.hasMore && 'There are more jobs: narrow them down by a prefix. ',
-    'A tick is recorded when its run begins. For a job that runs until done, it is recorded when the run ends.');
+    records ? 'Direct calls of runOnce and older releases report no outcome, and their last tick is no proof of success.'
+      : 'The cluster records outcomes once its upgrade is complete. A last tick is no proof of success.');
 }
 
 function search(event) {
@@ -99,7 +165,7 @@ module.exports = {
           h('input', { type: 'search', placeholder: 'Starts with…  ( / )', 'aria-label': 'Jobs whose names start with', value: prefix, oninput: search }),
           h('div', { class: 'pages' })),
         h('div', { class: 'scroll' }, h('table', { class: 'jobs' },
-          h('thead', {}, h('tr', {}, ['Job', 'Last tick', 'Recorded', 'Running at', 'Findings'].map(title => h('th', {}, title)))), h('tbody'))),
+          h('thead', {}, h('tr', {}, ['Job', 'State', 'Last run', 'Last success', 'Last failure', 'Next due', ''].map(title => h('th', {}, title)))), h('tbody'))),
         h('p', { class: 'rest faint' })));
     main.append(box);
   },

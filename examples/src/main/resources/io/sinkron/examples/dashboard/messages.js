@@ -1,7 +1,7 @@
 // The panel with the messages or the dead letters of a queue, page by page.
 
-const { get, post, remove, segment, queuePath } = require('./api.js');
-const { h, show, count, number, shortened, pager } = require('./dom.js');
+const { get, post, remove, segment, queuePath, serverNow } = require('./api.js');
+const { h, show, count, number, shortened, pager, dateTime, relative, copy, fact } = require('./dom.js');
 
 const PAGE = 50;
 /** The most ids that one redrive takes. */
@@ -51,16 +51,41 @@ function explanation(queue) {
   return [`${died} These are the ones that are ready in `, h('code', {}, queue.settings.dead_letter), '.', queue.moving > 0 && ` ${count(queue.moving, 'message')} could not move yet.`];
 }
 
-function line(message, isSelectable) {
+/** A dead letter has a new id and no deliveries. It arrives right after its last failure, which a Java consumer logs with the queue's name. */
+function logHints(message) {
+  const traceId = /^\w\w-(\w{32})-/.exec(message.headers.traceparent ?? '')?.[1];
+  const searchText = text => [h('code', {}, text), ' ', h('button', { class: 'small', onclick: event => copy(text, event.target) }, 'Copy')];
+  return [
+    fact('Arrived', dateTime(message.enqueued_at_ms)),
+    fact('Stack trace', "Search the consumer's log just before ", h('code', {}, new Date(message.enqueued_at_ms).toISOString()), ' for the reason, or for the text ', searchText(`queue '${origin(message)}'`)),
+    traceId && fact('Trace id', searchText(traceId))];
+}
+
+function dueLine(message, deliverNow) {
+  const isRetry = message.deliveries > 0;
+  const onclick = event => {
+    event.preventDefault();
+    deliverNow(message);
+  };
+  return h('span', { class: 'due' }, `${isRetry ? 'Retry due' : 'Due'} ${dateTime(message.visible_until_ms)} (${relative(message.visible_until_ms, serverNow())}) `,
+    h('button', { class: 'small', 'data-needs': 'write', onclick }, isRetry ? 'Retry now' : 'Deliver now'));
+}
+
+function line(message, queue, view, deliverNow) {
   const text = message.body ?? `${message.body_base64.length} characters of base64`;
   const reason = message.headers['sinkron-dead-reason'];
+  // A redriven message keeps the headers of its death.
+  const isDead = view === 'dead' || (origin(message) ?? queue) !== queue;
+  const isMoving = view === 'delayed' && !message.visible_until_ms;
   return h('details', { class: 'message' },
-    h('summary', {}, isSelectable && h('input', { type: 'checkbox', 'data-needs': 'write', value: message.id, 'aria-label': `Select ${shortened(text, 40)}` }), h('code', {}, shortened(text, 60)),
-      reason && h('span', { class: 'reason' }, shortened(reason, 120))),
-    h('dl', {}, h('dt', {}, 'Id'), h('dd', {}, h('code', {}, message.id)), h('dt', {}, 'Deliveries'), h('dd', {}, message.deliveries), h('dt', {}, 'Priority'), h('dd', {}, message.priority),
-      message.group && [h('dt', {}, 'Group'), h('dd', {}, message.group)],
-      h('dt', {}, 'Sent'), h('dd', {}, new Date(message.enqueued_at_ms).toLocaleString()),
-      Object.entries(message.headers).map(([name, value]) => [h('dt', {}, name), h('dd', {}, value)])),
+    h('summary', {}, view !== 'in_flight' && h('input', { type: 'checkbox', 'data-needs': 'write', value: message.id, 'aria-label': `Select ${shortened(text, 40)}` }), h('code', {}, shortened(text, 60)),
+      reason && h('span', { class: 'reason' }, shortened(reason, 120)),
+      view === 'delayed' && !isMoving && dueLine(message, deliverNow)),
+    h('dl', {}, isDead ? logHints(message) : fact('Sent', dateTime(message.enqueued_at_ms)),
+      fact(isDead ? 'Id since the move' : 'Id', h('code', {}, message.id)),
+      (message.deliveries > 0 || !(reason || isMoving)) && fact(reason ? 'Deliveries since the move' : 'Deliveries', message.deliveries),
+      fact('Priority', message.priority), message.group && fact('Group', message.group),
+      Object.entries(message.headers).map(([name, value]) => fact(name, value))),
     h('pre', {}, message.body ?? message.body_base64));
 }
 
@@ -94,7 +119,7 @@ function openMessages(frame, name, view) {
       [queue, view, cursors, messages] = [now, nextView, nextCursors, page.messages];
       show(views, Object.entries(VIEWS).map(([key, title]) => h('button', { class: 'small', 'aria-pressed': String(key === view), onclick: () => load(key, ['']) }, `${title} ${number(queue[key])}`)));
       show(about, view === 'dead' ? explanation(queue) : 'Looking at messages delivers nothing.');
-      list.replaceChildren(...messages.map(message => line(message, view !== 'in_flight')), messages.length ? '' : page.next ? 'None on this page' : 'No messages');
+      list.replaceChildren(...messages.map(message => line(message, name, view, deliverNow)), messages.length ? '' : page.next ? 'None on this page' : 'No messages');
       show(pages, pager(`Page ${cursors.length}`, cursors.length > 1 && (() => load(view, cursors.slice(0, -1))), page.next && (() => load(view, [...cursors, page.next]))));
       showActions();
     } catch (problem) {
@@ -120,6 +145,9 @@ function openMessages(frame, name, view) {
       return cancelled;
     }, cancelled => `${count(cancelled, 'message')} cancelled${cancelled < ids.length ? `; ${ids.length - cancelled} had gone or were in flight` : ''}`);
   }
+
+  const deliverNow = message => change(() => post(`${queuePath(name)}/messages/${segment(message.id)}/reschedule`, { delay_ms: 0 }),
+    answer => answer.rescheduled ? 'The message is ready' : 'The message has gone, or is already in flight');
 
   function move(ids) {
     const field = actions.querySelector('input');

@@ -1,23 +1,35 @@
 // How messages flow through each queue.
 
-const { get, post, remove, segment, queuePath, mayRead } = require('./api.js');
+const { allPages, post, remove, queuePath, mayRead } = require('./api.js');
 const { h, s, show, duration, number, count, shortened, pager } = require('./dom.js');
 const { charts, record, isDue, perSecond } = require('./charts.js');
 const { openMessages } = require('./messages.js');
 
-const PAGE = 12;
+const PAGE = 50;
 /** Queues whose samples are kept: those that were shown last. */
 const MAX_SERIES = 120;
 /** After reading a list of several requests, the page rests so many times as long as that took. */
 const REST_FACTOR = 5;
 
 const depth = queue => queue.ready + queue.in_flight + queue.delayed;
-const ORDERS = { 'Most messages': depth, 'Oldest message': queue => Math.floor(queue.oldest_age_ms / 60_000), 'Most dead': queue => queue.dead, Name: () => 0 };
+/** The titles of the columns, each with the weight that sorts the table by it. Equal weights are sorted by name. */
+const COLUMNS = {
+  Queue: () => 0,
+  State: queue => trouble(queue)?.rank ?? 0,
+  Ready: queue => queue.ready,
+  'In flight': queue => queue.in_flight,
+  Delayed: queue => queue.delayed,
+  Dead: queue => queue.dead,
+  Oldest: queue => queue.oldest_age_ms,
+};
 
 let box;
 let frame;
 let filter = '';
-let order = 'Most messages';
+let order = 'State';
+let isReversed = false;
+/** The name of the queue whose card is open. */
+let selected = '';
 let page = 0;
 let queues = [];
 /** The names of the queues whose dead letters go to a queue, by that queue's name. */
@@ -97,9 +109,21 @@ function role(queue) {
 }
 
 /** Dead letters wait for an operator, so only other queues can lack a consumer. */
+const isStuck = queue => queue.oldest_age_ms > 60_000 && queue.ready > 0 && !sources.has(queue.queue);
+
+/** Returns a queue's worst trouble, if it has any. */
+function trouble(queue) {
+  if (queue.ready > 0 && sources.has(queue.queue)) return { rank: 5, severity: 'error', text: 'dead letters wait' };
+  if (queue.dead > 0 && sampled.queues.get(queue.settings.dead_letter)?.ready > 0) return { rank: 4, severity: 'error', text: 'messages died' };
+  if (queue.paused) return { rank: 2, severity: 'warning', text: 'paused' };
+  if (isStuck(queue)) return { rank: 3, severity: 'warning', text: queue.in_flight ? 'backlog' : 'not consumed' };
+  if (queue.moving > 0) return { rank: 1, severity: 'warning', text: 'messages wait to move' };
+  return null;
+}
+
 function headline() {
   const messages = queues.reduce((sum, queue) => sum + depth(queue), 0);
-  const stuck = queues.filter(queue => queue.oldest_age_ms > 60_000 && queue.ready > 0 && !sources.has(queue.queue)).sort((a, b) => b.oldest_age_ms - a.oldest_age_ms)[0];
+  const stuck = queues.filter(isStuck).sort((a, b) => b.oldest_age_ms - a.oldest_age_ms)[0];
   const dead = queues.filter(queue => queue.ready > 0 && sources.has(queue.queue));
   return [h('h1', {}, queues.length ? `${count(messages, 'message')} in ${count(queues.length, 'queue')}` : 'No queues yet'),
     dead.length > 0 && h('p', {}, h('b', {}, deadLettersWait(dead.reduce((sum, queue) => sum + queue.ready, 0))), ` in ${dead.length === 1 ? shortened(dead[0].queue, 44) : `${number(dead.length)} dead-letter queues`}.`),
@@ -142,9 +166,37 @@ function send(queue) {
   text.focus();
 }
 
+function heading(title, index) {
+  const onclick = () => {
+    [order, isReversed, page] = [title, title === order && !isReversed, 0];
+    draw();
+  };
+  return h('th', { class: index > 1 && 'number', 'aria-sort': title === order && ((title === 'Queue') === isReversed ? 'descending' : 'ascending') }, h('button', { class: 'quiet', onclick }, title));
+}
+
+function row(queue) {
+  seriesOf(queue);
+  const state = trouble(queue);
+  const onclick = () => {
+    selected = queue.queue === selected ? '' : queue.queue;
+    draw();
+    if (selected) scrollTo(0, 0);
+  };
+  const amount = view => h('td', { class: queue[view] ? 'number' : 'number faint' },
+    queue[view] && mayRead() ? h('button', { class: 'link', title: 'Show these messages', onclick: () => openMessages(frame, queue.queue, view) }, number(queue[view])) : number(queue[view]));
+  return h('tr', { 'data-key': queue.queue },
+    h('td', { class: 'text' }, h('button', { class: 'link', title: queue.queue, 'aria-expanded': String(queue.queue === selected), onclick }, shortened(queue.queue, 60))),
+    h('td', {}, state && h('b', { class: state.severity }, state.text)),
+    ['ready', 'in_flight', 'delayed', 'dead'].map(amount),
+    h('td', { class: 'number' }, queue.oldest_age_ms > 0 && duration(queue.oldest_age_ms)));
+}
+
 function draw() {
-  const weight = ORDERS[order];
-  const found = queues.filter(queue => queue.queue.toLowerCase().includes(filter.toLowerCase())).sort((a, b) => weight(b) - weight(a) || (a.queue < b.queue ? -1 : 1));
+  const weight = COLUMNS[order];
+  const found = queues.filter(queue => queue.queue.toLowerCase().includes(filter.toLowerCase()))
+    .sort((a, b) => weight(b) - weight(a) || order === 'State' && depth(b) - depth(a) || (a.queue < b.queue ? -1 : 1));
+  if (isReversed) found.reverse();
+  const open = found.find(queue => queue.queue === selected || found.length === 1);
   page = Math.max(0, Math.min(page, Math.ceil(found.length / PAGE) - 1));
   const [first, end] = [page * PAGE, Math.min(found.length, (page + 1) * PAGE)];
   const turn = step => () => {
@@ -152,8 +204,10 @@ function draw() {
     draw();
   };
   show(box.querySelector('.headline'), headline());
-  show(box.querySelector('.total'), queues.length > 1 && [h('h2', {}, 'All queues'), charts(total)]);
-  show(box.querySelector('.cards'), found.slice(first, end).map(card), queues.length > 0 && !found.length && h('p', { class: 'faint' }, 'No queue has such a name.'));
+  show(box.querySelector('.cards'), open && card(open), queues.length > 1 && h('section', { class: 'card total' }, h('h2', {}, 'All queues'), charts(total)));
+  show(box.querySelector('.scroll'), found.length
+    ? h('table', { class: 'queues' }, h('thead', {}, h('tr', {}, Object.keys(COLUMNS).map(heading))), h('tbody', {}, found.slice(first, end).map(row)))
+    : queues.length > 0 && h('p', { class: 'faint' }, 'No queue has such a name.'));
   for (const pages of box.querySelectorAll('.pages')) {
     show(pages, pager(`${number(first + 1)} to ${number(end)} of ${number(found.length)}`, page > 0 && turn(-1), end < found.length && turn(1)));
   }
@@ -163,8 +217,7 @@ function draw() {
 async function refresh() {
   const began = performance.now();
   if (began >= restsUntil) {
-    const answers = [await get('queues?limit=1000')];
-    while (answers.at(-1).next) answers.push(await get(`queues?limit=1000&after=${segment(answers.at(-1).next)}`));
+    const answers = await allPages('queues?limit=1000');
     queues = answers.flatMap(answer => answer.queues);
     sources = new Map();
     for (const { queue, settings } of queues.filter(each => each.settings.dead_letter)) {
@@ -181,6 +234,7 @@ function search(text) {
   const field = box.querySelector('input');
   if (field.value !== text) field.value = text;
   filter = text;
+  selected = text;
   page = 0;
 }
 
@@ -191,12 +245,11 @@ module.exports = {
     frame = theFrame;
     box = h('div', { class: 'page' },
       h('section', { class: 'headline' }),
-      h('section', { class: 'card total' }),
+      h('div', { class: 'cards wide-cards' }),
       h('div', { class: 'tools' },
         h('input', { type: 'search', placeholder: 'Name contains…  ( / )', 'aria-label': 'Queues whose names contain', oninput: event => { search(event.target.value); draw(); } }),
-        h('select', { 'aria-label': 'Order of the queues', oninput: event => { order = event.target.value; page = 0; draw(); } }, Object.keys(ORDERS).map(title => h('option', { selected: title === order }, title))),
         h('div', { class: 'pages' })),
-      h('div', { class: 'cards wide-cards' }), h('div', { class: 'pages' }));
+      h('div', { class: 'scroll' }), h('div', { class: 'pages' }));
     main.append(box);
     search(name || filter);
   },

@@ -18,6 +18,9 @@ import io.sinkron.examples.testkit.LocalRedis;
 import io.sinkron.examples.testkit.SampleJobs;
 import io.sinkron.examples.testkit.Specification;
 import io.sinkron.examples.testkit.TokenServers;
+import io.sinkron.lock.JobAdministration;
+import io.sinkron.lock.JobTimer;
+import io.sinkron.lock.Schedule;
 import io.sinkron.transport.netty.NettyTransport;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -25,10 +28,15 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -230,6 +238,29 @@ class DashboardTest {
         go("cluster", ".lanes .mark", "");
     }
 
+    @Order(6)
+    @Test
+    void theTimelineShowsNoLeaderBeforeTheClusterExisted() throws Exception {
+        // The first drawing counts, which comes before the other members' events.
+        int follower = nodes.library()
+                        .cluster()
+                        .status()
+                        .leader()
+                        .orElseThrow()
+                        .value()
+                        .equals("n1")
+                ? 1
+                : 0;
+        browser.open(nodes.node(follower).url() + "/#cluster", WIDE);
+        browser.awaitText(".lanes .reign", "");
+        double share = browser.evaluate(
+                        "Math.max(...all('.reign').map(bar => bar.getBBox().width)) / all('.lane')[0].getBBox().width")
+                .asDouble();
+        long ageMillis = System.currentTimeMillis()
+                - nodes.library().cluster().recentEvents().get(0).atMillis();
+        assertTrue(share * Duration.ofMinutes(15).toMillis() < ageMillis + 30_000, "the bar has the share " + share);
+    }
+
     private static Sinkron client(String name, String address) throws Exception {
         return Sinkron.client()
                 .node(name)
@@ -383,6 +414,9 @@ class DashboardTest {
         browser.click(".stage.dead", "dead5");
         browser.awaitText("#details .reason", "card declined");
         assertEquals(bodies("refunds", 0, 5), browser.texts(BODIES));
+        browser.click(BODIES, "refunds 0");
+        browser.awaitText("#details dd", "for the reason, or for the text queue 'refunds'");
+        assertFalse(browser.texts("#details dt").contains("Deliveries"));
         picture("dead", WIDE);
 
         browser.click("#details summary input", "");
@@ -454,14 +488,15 @@ class DashboardTest {
 
     @Test
     void manyQueuesHavePagesAndChartsThatFollowThem() throws Exception {
-        for (int i = 10; i < 24; i++) {
+        for (int i = 10; i < 62; i++) {
             send("tenant-" + i, 1);
         }
-        open("queues/tenant-", WIDE, ".pager", "1 to 12 of 14");
+        open("queues/tenant-", WIDE, ".pager", "1 to 50 of 52");
         browser.click(".pager button", "Next");
-        assertEquals(List.of("tenant-22", "tenant-23"), browser.texts(".queue h2"));
+        assertEquals(List.of("tenant-60", "tenant-61"), browser.texts(".queues td:first-child"));
         browser.click(".pager button", "Previous");
 
+        browser.click(".queues td button", "tenant-11");
         send("tenant-11", 40);
         String card = "[data-key=tenant-11] ";
         browser.awaitText(card + "figcaption", "ready 41");
@@ -477,24 +512,142 @@ class DashboardTest {
     }
 
     @Test
+    void queuesInTroubleComeFirstAndARetryCanBeBroughtForward() throws Exception {
+        try (LocalNodes own = LocalNodes.start(1, new Specification())) {
+            Sinkron node = own.library();
+            for (int i = 10; i < 56; i++) {
+                node.queue("tenant-" + i, Codec.utf8()).send("order");
+            }
+            node.queue("tenant-30", Codec.utf8()).send("order");
+            ApiCaller api = own.node(0);
+            api.call("PUT", "/queues/payments", "{'dead_letter':'payments-failed'}");
+            api.call("PUT", "/queues/webhooks", "{}");
+            api.call("POST", "/queues/webhooks/pause");
+            failOne(api, "payments", "'dead_letter':true,'reason':'java.net.ConnectException: Connection refused'");
+            failOne(api, "updates", "'delay_ms':600000");
+
+            String names = ".queues td:first-child";
+            for (int width : List.of(NARROW, WIDE)) {
+                browser.open(api.url() + "/?theme=light#queues", width);
+                browser.awaitText(".queues", "messages died");
+                assertEquals(
+                        List.of("payments-failed", "payments", "webhooks", "tenant-30"),
+                        browser.texts(names).subList(0, 4));
+                assertReadable();
+                picture("fifty-queues", width);
+            }
+            browser.click("[data-key=payments] .number button", "1");
+            browser.click(BODIES, "order 7");
+            browser.awaitText("#details dd code", "4bf92f3577b34da6a3ce929d0e0e4736");
+            assertTrue(browser.texts("#details dt").contains("Trace id"));
+            picture("dead-letter", WIDE);
+            browser.click(PANEL_BUTTON, "✕");
+
+            browser.click("th button", "Delayed");
+            assertEquals("updates", browser.texts(names).get(0));
+            browser.click("th button", "Delayed");
+            assertEquals("updates", browser.texts(names).get(49));
+            browser.click(names + " button", "updates");
+            browser.click(".stage.delayed", "1");
+            browser.awaitText("#details .due", "Retry due");
+            picture("retry", WIDE);
+            browser.click(PANEL_BUTTON, "Retry now");
+            browser.awaitText(PANEL_BUTTON, "ready 1");
+            noScriptHasFailed();
+            open("waits", WIDE, "h1", "");
+        }
+    }
+
+    private static void failOne(ApiCaller api, String queue, String how) {
+        String path = "/queues/" + queue;
+        String headers = "{'traceparent':'00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'}";
+        api.call("POST", path + "/enqueue", "{'messages':[{'body':'order 7','headers':" + headers + "}]}")
+                .is(201);
+        JsonNode receipt = api.call("POST", path + "/dequeue", "{}").body().at("/messages/0/receipt");
+        api.call("POST", path + "/nack", "{'receipts':[" + receipt + "]," + how + "}")
+                .is(200);
+    }
+
+    @Test
+    void aJobIsPausedAndRerunAndItsNameStaysText() throws Exception {
+        try (LocalNodes own = LocalNodes.start(1, new Specification());
+                Sinkron shop =
+                        client("shop", own.library().cluster().members().get(0).address())) {
+            shop.awaitReady(Duration.ofMinutes(1));
+            JobAdministration jobs = own.library().locks().jobs();
+            runDaily(shop, "shop:billing", (due, lock) -> {
+                throw new IllegalStateException(new SQLException("password=secret"));
+            });
+            for (int i = 10; i < 59; i++) {
+                runDaily(shop, "shop:report-" + i, (due, lock) -> {});
+            }
+            Browser.await(
+                    "the runs",
+                    () -> jobs.list("", "", 50).jobs().stream()
+                                    .filter(job ->
+                                            job.isFailing() || job.lastSuccess().isPresent())
+                                    .count()
+                            == 50);
+            jobs.pause("shop:report-42");
+            for (int width : List.of(NARROW, WIDE)) {
+                browser.open(own.node(0).url() + "/?theme=light#jobs", width);
+                browser.awaitText("h1", "1 of 50 scheduled jobs needs attention");
+                assertReadable();
+                picture("jobs", width);
+            }
+            browser.click(".jobs button", "shop:billing");
+            browser.awaitText("#details", "IllegalStateException caused by SQLException at ");
+            picture("job", WIDE);
+            browser.click(PANEL_BUTTON, "✕");
+
+            String name = "<u>mail/a+b?";
+            String row = "[data-key='" + name + "'] ";
+            AtomicInteger runs = new AtomicInteger();
+            runDaily(shop, name, (due, lock) -> runs.incrementAndGet());
+            browser.awaitText(row, "succeeded");
+            browser.click(row + "button", "Pause");
+            browser.awaitText(row, "paused");
+            assertTrue(jobs.status(name).isPaused());
+            browser.click(row + "button", "Resume");
+            browser.click(row + "button", "Rerun");
+            browser.awaitText("dialog", name);
+            assertReadable();
+            browser.click("dialog button", "Go back");
+            browser.click(row + "button", "Rerun");
+            browser.click("dialog button", "Run again");
+            browser.awaitText(row, "rerun picked up by");
+            Browser.await("the second run", () -> runs.get() == 2);
+            noScriptHasFailed();
+            open("waits", WIDE, "h1", "");
+        }
+    }
+
+    /** Schedules a job that makes up for its tick of an hour ago at once. */
+    private static void runDaily(Sinkron node, String name, JobTimer.Job job) {
+        node.locks().runOnce(name, Instant.now().minus(Duration.ofDays(1)).toEpochMilli(), lock -> {});
+        LocalTime due = LocalTime.now(ZoneOffset.UTC).minusHours(1).withNano(0);
+        node.locks().scheduleUntilDone(name, Schedule.dailyAt(due, ZoneOffset.UTC), job);
+    }
+
+    @Test
     void theJobsPageJoinsTicksHoldersAndFindings() throws Exception {
         String export = "[data-key='shop/export']";
         try (LocalNodes own = LocalNodes.start(3, new Specification());
                 SampleJobs jobs = new SampleJobs(own.library(1))) {
             for (int width : List.of(NARROW, WIDE)) {
                 browser.open(own.node(0).url() + "/?theme=light#jobs", width);
-                browser.awaitText("h1", "1 of 4 scheduled jobs has findings");
+                browser.awaitText("h1", "1 of 4 scheduled jobs needs attention");
                 assertReadable();
-                picture("jobs", width);
+                picture("unrecorded-jobs", width);
             }
             assertEquals(
-                    List.of("shop/reminders", "none", "", "not running", "job-lost-lock"),
+                    List.of("shop/reminders", "job-lost-lock", "none", "", "", "", ""),
                     browser.texts(".jobs tr:first-child td"));
-            assertEquals(List.of("7"), browser.texts("[data-key='shop/counted'] td:nth-child(2)"));
-            browser.awaitText(export + " small", Long.toString(SampleJobs.TICK));
+            assertEquals(List.of("tick 7"), browser.texts("[data-key='shop/counted'] small"));
+            browser.awaitText("[data-key='shop/invoices'] small", ", 202");
             browser.awaitText(export, "shop-2");
             browser.awaitText(".finding", "at n2");
-            browser.awaitText(".headline", "no proof of success");
+            browser.awaitText(".rest", "no proof of success");
 
             // Other locks fill the first page of locks, and other jobs the first page of the table.
             for (int i = 0; i < 200; i++) {
@@ -507,7 +660,7 @@ class DashboardTest {
             browser.click(".pager button", "Next");
             browser.awaitText(export, "shop-2");
             jobs.finish();
-            browser.awaitText(export, "not running");
+            browser.awaitText(export, "outcome unknown");
             browser.evaluate(
                     "Object.assign(all('main input')[0], {value: 'report/'}).dispatchEvent(new Event('input'))");
             Browser.await("the search", () -> browser.texts("h1").equals(List.of("30 scheduled jobs")));
@@ -541,6 +694,12 @@ class DashboardTest {
             List<String> offered = new ArrayList<>(visibleActions());
             go("cluster", "td", "follower");
             offered.addAll(visibleActions());
+            node.locks().runOnce("billing", 1, lock -> {});
+            go("jobs", ".jobs", "billing");
+            assertEquals(
+                    List.of("Pause", "Rerun")
+                            .subList(0, List.of("write", "admin").indexOf(role) + 1),
+                    visibleActions());
             go("queues", "h1", "1 message in 1 queue");
             offered.addAll(visibleActions());
             assertEquals(role.equals("monitor"), browser.texts(".stage[role]").isEmpty());
