@@ -26,17 +26,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
-import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.ReflectionUtils;
 
 /** Runs the beans of jobs.md through the events that the page says they survive. */
@@ -44,7 +43,11 @@ import org.springframework.util.ReflectionUtils;
 @Timeout(180)
 class JobRecipesTest {
     private static final int ORDERS = 30;
-    private static final Class<?> BILLING = Manual.load(Manual.block("docs/jobs.md", "class Billing"));
+    private static final Class<?> BILLING = Manual.load(Manual.block("docs/jobs.md", "class Billing")
+            .replace(
+                    "/* the loop of the long job above */ }",
+                    "bill(lock, database); } @Autowired DataSource database; "
+                            + Manual.block("docs/jobs.md", "static void bill(")));
 
     private final TestCluster cluster = TestCluster.start(1);
     private final LocalTime due = LocalTime.now(ZoneOffset.UTC).minusHours(1);
@@ -81,25 +84,18 @@ class JobRecipesTest {
             DataSource withoutAutoCommit = new DriverManagerDataSource(database.url()) {
                 @Override
                 public Connection getConnection() throws SQLException {
+                    if (steps.incrementAndGet() == 5 && stalls) {
+                        Apps.await("the job may continue", () -> resumed.isDone() || isClosed());
+                    }
                     Connection connection = super.getConnection();
                     connection.setAutoCommit(false);
                     return connection;
                 }
             };
-            JdbcTemplate jdbc = new JdbcTemplate(withoutAutoCommit) {
-                @Override
-                public int update(String sql) {
-                    if (steps.incrementAndGet() == 5 && stalls) {
-                        Apps.await("the job may continue", () -> resumed.isDone() || isClosed());
-                    }
-                    return super.update(sql);
-                }
-            };
             String cron = "billing.cron=0 " + due.getMinute() + " " + due.getHour() + " * * *";
             app = Apps.start(
                     cluster.addClient(name),
-                    jdbc,
-                    new TransactionTemplate(new DataSourceTransactionManager(withoutAutoCommit)),
+                    withoutAutoCommit,
                     cron,
                     loaderOf(BILLING),
                     Scheduling.class,
@@ -174,21 +170,26 @@ class JobRecipesTest {
         assertEachOrderIsBilledOnce();
     }
 
+    static class Exports {
+        @Autowired
+        private Runnable work;
+
+        @Scheduled(cron = "0 0 * * * *")
+        @RunOnce("export")
+        @WithLock(value = "export-files", maxWait = "10m")
+        public void exportOnSchedule() {
+            work.run();
+        }
+
+        @WithLock(value = "export-files", maxWait = "10m")
+        public void exportOnDemand() {
+            work.run();
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"", "billing"})
-    void aScheduledExportWaitsForAnExtraOne(String namespace) throws ClassNotFoundException {
-        Class<?> exports = Manual.load(Manual.block("docs/jobs.md", "class Exports") + """
-                class RealExports extends Exports {
-                    @Autowired Runnable work;
-
-                    @Override
-                    void export() {
-                        work.run();
-                    }
-                }
-                """)
-                .getClassLoader()
-                .loadClass("docs.RealExports");
+    void aScheduledExportWaitsForAnExtraOne(String namespace) {
         List<String> events = new CopyOnWriteArrayList<>();
         Runnable work = () -> {
             events.add("began");
@@ -196,13 +197,13 @@ class JobRecipesTest {
             events.add("ended");
         };
         Sinkron node = cluster.node("n1");
-        var app = Apps.start(node, work, "sinkron.namespace=" + namespace, loaderOf(exports), exports);
+        var app = Apps.start(node, work, "sinkron.namespace=" + namespace, Exports.class);
         apps.add(app);
         CompletableFuture<?> extra = CompletableFuture.runAsync(
-                () -> call(app, exports, "exportOnDemand"), task -> new Thread(task).start());
+                app.getBean(Exports.class)::exportOnDemand, task -> new Thread(task).start());
         Apps.await("the extra run", () -> !events.isEmpty());
         CompletableFuture<?> scheduled = CompletableFuture.runAsync(
-                () -> call(app, exports, "exportOnSchedule"), task -> new Thread(task).start());
+                app.getBean(Exports.class)::exportOnSchedule, task -> new Thread(task).start());
         BooleanSupplier waits = () ->
                 !node.locks().administration().status("export-files").waiters().isEmpty();
         Apps.await("the scheduled run waits, or has not", () -> waits.getAsBoolean() || events.size() > 1);
