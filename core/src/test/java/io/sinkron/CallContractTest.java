@@ -9,6 +9,7 @@ import io.sinkron.cache.ReadMode;
 import io.sinkron.cluster.ClusterService;
 import io.sinkron.cluster.MembershipChange;
 import io.sinkron.lock.ClientSessions;
+import io.sinkron.lock.JobAdministration;
 import io.sinkron.lock.LockAdministration;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockService;
@@ -67,6 +68,7 @@ class CallContractTest {
             "getIfLocal",
             "giveBack",
             "isReady",
+            "jobs",
             "leader",
             "lineState",
             "listen",
@@ -108,6 +110,8 @@ class CallContractTest {
                 node.locks().clientSessions(),
                 LockAdministration.class,
                 node.locks().administration(),
+                JobAdministration.class,
+                node.locks().jobs(),
                 QueueService.class,
                 node.queues(),
                 ClientQueues.class,

@@ -39,6 +39,8 @@ class ClusterBackupTest {
         token = node.locks().tryLock("held").orElseThrow().fencingToken();
         node.cache("prices", Codec.utf8(), Codec.utf8()).put("tea", "3");
         assertTrue(node.locks().runOnce("billing", 7, lock -> {}));
+        node.locks().runOnce("export", 1, lock -> {});
+        node.locks().jobs().pause("export");
         NodeStatus before = node.cluster().status();
         try (InputStream in = node.cluster().openBackup()) {
             backup = in.readAllBytes();
@@ -84,6 +86,8 @@ class ClusterBackupTest {
             assertEquals(
                     1,
                     restored.locks().administration().status("held").holders().size());
+            assertTrue(restored.locks().jobs().status("export").isPaused());
+            assertFalse(restored.locks().runOnce("export", 2, lock -> {}));
             assertFalse(restored.locks().runOnce("billing", 7, lock -> {}));
             assertTrue(restored.locks().runOnce("billing", 8, lock -> {}));
             assertTrue(restored.locks().tryLock("new").orElseThrow().fencingToken() > token);

@@ -9,9 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
+import io.sinkron.Refusal;
 import io.sinkron.ServiceKind;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.Setting;
+import io.sinkron.common.FeatureLevel;
+import io.sinkron.common.JobPlan;
 import io.sinkron.machine.client.ClientIds;
 import io.sinkron.machine.client.ClientMessage;
 import io.sinkron.machine.client.ClientMessage.Applied;
@@ -31,6 +34,7 @@ import io.sinkron.machine.raft.RaftMessage;
 import io.sinkron.node.ClientGroup.Pipe;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
@@ -90,6 +94,24 @@ class ServedClientsTest {
         send(propose(1));
         assertEquals(2, received(Applied.class).size());
         assertEquals(index, group.status(leader).commitIndex());
+    }
+
+    @Test
+    void commandsForJobRecordsDoNotEnterALogBelowTheirLevel() {
+        ClientGroup old = new ClientGroup(options -> options.withLevel(FeatureLevel.V5));
+        NodeId member = old.members.leader();
+        Pipe client = old.stranger(member);
+        long index = old.status(member).commitIndex();
+        long until = old.status(member).clusterTimeMillis() + 60_000;
+        client.send(new Hello(ID));
+        client.send(new Propose(1, 1, until, false, new LockCommand.ReportJob("j", JobPlan.NONE, 1, Optional.empty())));
+        client.send(new Propose(2, 1, until, false, new LockCommand.ControlJob("j", LockCommand.JobAction.PAUSE, 1)));
+        old.members.settle();
+        Refusal tooLow = FeatureLevel.tooLow("jobs", FeatureLevel.V6, FeatureLevel.V5);
+        assertEquals(
+                List.of(new Applied(1, tooLow), new Applied(2, tooLow)),
+                client.received.stream().filter(Applied.class::isInstance).toList());
+        assertEquals(index, old.status(member).commitIndex());
     }
 
     @Test

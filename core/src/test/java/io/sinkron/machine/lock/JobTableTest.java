@@ -2,6 +2,7 @@ package io.sinkron.machine.lock;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Answer;
@@ -15,9 +16,11 @@ import io.sinkron.lock.JobRun.Outcome;
 import io.sinkron.lock.JobStatus;
 import io.sinkron.lock.LastTick;
 import io.sinkron.lock.LockLimits;
+import io.sinkron.machine.image.ImageWalk;
 import io.sinkron.machine.lock.LockAnswer.JobView;
 import io.sinkron.machine.lock.LockAnswer.WrongJobState.Reason;
 import io.sinkron.machine.lock.LockCommand.JobAction;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -143,6 +146,39 @@ class JobTableTest {
         assertFalse(status().isFailing());
         script.stampMillis++;
         assertTrue(status().isFailing());
+    }
+
+    @Test
+    void anImageHasTheRecordAsItWasAtItsBeginning() {
+        long token = use(TICK);
+        report(token, Outcome.RUNNING);
+        List<Runnable> changes = List.of(
+                () -> report(token, Outcome.FAILED),
+                () -> control(JobAction.RUN),
+                () -> use(TICK),
+                () -> control(JobAction.FORGET),
+                () -> control(JobAction.PAUSE));
+        for (Runnable change : changes) {
+            List<LockRecord.OfJob> before = script.table().snapshot().jobs();
+            List<Object> written = new ArrayList<>();
+            script.table().beginImage(new ImageWalk.ImageSink() {
+                @Override
+                public void write(ImageWalk.ImageRecord record) {
+                    written.add(record);
+                }
+
+                @Override
+                public boolean hasRoom() {
+                    return true;
+                }
+            });
+            change.run();
+            assertTrue(script.table().writeImage());
+            assertNotEquals(before, script.table().snapshot().jobs());
+            assertEquals(
+                    before,
+                    written.stream().filter(LockRecord.OfJob.class::isInstance).toList());
+        }
     }
 
     @Test

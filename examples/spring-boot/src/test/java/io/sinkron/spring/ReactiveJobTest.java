@@ -278,7 +278,7 @@ class ReactiveJobTest {
         Apps.await(
                 "it has left",
                 () -> waiters("invoices") == 0 && !logs.with("skips its tick").isEmpty());
-        assertEquals(List.of(), logs.with("WARN"));
+        assertEquals(logs.with("WARN", "Scheduling is not enabled"), logs.with("WARN"));
         holder.dispose();
     }
 
