@@ -1,6 +1,9 @@
 package io.sinkron.transport.inmemory.sim;
 
 import io.sinkron.NodeId;
+import io.sinkron.cluster.NodeStatus;
+import io.sinkron.cluster.Role;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.node.NodeOptions;
 import io.sinkron.node.core.Node;
 import io.sinkron.transport.inmemory.sim.fault.FaultDraw;
@@ -32,6 +35,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -212,14 +216,40 @@ final class SimulationRun {
             return true;
         }
         faults.stop();
-        if (cluster.runUntil(
-                () -> raft.hasReplacedLostDisks() && mostBehind() <= CAUGHT_UP_ENTRIES, plan.recoveryNanos())) {
+        if (recovers(() -> raft.hasReplacedLostDisks() && mostBehind() <= CAUGHT_UP_ENTRIES, plan.recoveryNanos())) {
             return true;
         }
         Violation.check(
                 raft.hasLostAMajority(), "G6 a healed group takes in all nodes", "in force is " + raft.inForce());
         recorder.marks().reached("a majority of the disks lost");
         return false;
+    }
+
+    /** Returns whether a condition of liveness holds in time. The time begins anew after help that the manual asks for. */
+    private boolean recovers(BooleanSupplier condition, long nanos) {
+        return cluster.runUntil(condition, nanos) || (introduceMovedLeader() && cluster.runUntil(condition, nanos));
+    }
+
+    /**
+     * At feature level 1, a member that has moved is not told the address of a leader that has moved too. The operator
+     * must supply it (storage.md). Returns whether a member needed that.
+     */
+    private boolean introduceMovedLeader() {
+        boolean wasNeeded = false;
+        for (Node machine : machines()) {
+            NodeStatus leader = machine.status();
+            if (leader.role() != Role.LEADER || leader.level() != FeatureLevel.V1) {
+                continue;
+            }
+            for (SimulatedNode node : nodes) {
+                if (!node.id().equals(leader.self()) && world.network().haveLostEachOther(node.id(), leader.self())) {
+                    recorder.marks().reached("moved leader introduced at level 1");
+                    world.network().introduce(leader.self(), node.id());
+                    wasNeeded = true;
+                }
+            }
+        }
+        return wasNeeded;
     }
 
     /** Returns the greatest difference between the applied indexes of two nodes. */
@@ -270,7 +300,7 @@ final class SimulationRun {
             probes.add(probe);
             probe.start();
         }
-        if (!cluster.runUntil(() -> probes.stream().allMatch(CoreProbe::isDone), plan.recoveryNanos() / 2)) {
+        if (!recovers(() -> probes.stream().allMatch(CoreProbe::isDone), plan.recoveryNanos() / 2)) {
             throw new Violation(
                     "G4 a majority serves without the others",
                     "after " + plan.recoveryNanos() / 2_000_000 + " ms: " + probes);
@@ -280,7 +310,7 @@ final class SimulationRun {
 
     /** Liveness: with everything whole, all clients end, all nodes serve, agree, and have settled, within the bound. */
     private void recover() {
-        if (!cluster.runUntil(() -> whatIsMissing().isEmpty(), plan.recoveryNanos())) {
+        if (!recovers(() -> whatIsMissing().isEmpty(), plan.recoveryNanos())) {
             throw new Violation(
                     "G5 a healed cluster serves again",
                     "after " + plan.recoveryNanos() / 1_000_000 + " ms: "

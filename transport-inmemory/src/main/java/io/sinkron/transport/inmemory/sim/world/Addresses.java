@@ -37,6 +37,14 @@ final class Addresses {
         return address.equals(node.value()) || address.equals(moved.get(node));
     }
 
+    /** Tells a node the address of another one, if that has moved. */
+    void introduce(NodeId node, NodeId to) {
+        String address = moved.get(node);
+        if (address != null) {
+            told(to, Set.of(address));
+        }
+    }
+
     /** Whether one node can connect to another one. */
     boolean isFound(NodeId from, NodeId to) {
         String address = moved.get(to);
@@ -49,10 +57,7 @@ final class Addresses {
      * @return the receiver's address if it has moved and this start of the sender reaches it there for the first time; else an empty text
      */
     String connected(NodeId from, NodeId to) {
-        String sender = moved.get(from);
-        if (sender != null) {
-            told(to, Set.of(sender));
-        }
+        introduce(from, to);
         String receiver = moved.get(to);
         boolean isNews = receiver != null
                 && proven.computeIfAbsent(from, start -> new HashSet<>()).add(receiver);

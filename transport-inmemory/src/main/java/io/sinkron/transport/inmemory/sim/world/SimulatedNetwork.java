@@ -165,6 +165,16 @@ public final class SimulatedNetwork {
         return receiver.knows(from) || sender.clusterId != 0 && sender.knows(to);
     }
 
+    /** Whether two nodes have both moved, and neither knows the other's address. */
+    public boolean haveLostEachOther(NodeId one, NodeId other) {
+        return !addresses.isFound(one, other) && !addresses.isFound(other, one);
+    }
+
+    /** Tells a node the address to which another one has moved, as an operator does with a start option. */
+    public void introduce(NodeId moved, NodeId to) {
+        addresses.introduce(moved, to);
+    }
+
     /** How all links behave from now on. */
     public void quality(LinkQuality newQuality) {
         quality = newQuality;
