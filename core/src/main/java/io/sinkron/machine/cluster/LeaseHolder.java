@@ -78,9 +78,23 @@ public final class LeaseHolder {
      * request that travels with the answer to a heartbeat wakes neither node again.
      */
     public void askAlong(long now) {
-        if (askAtNanos - now <= options.renewNanos() / 4) {
+        if (askAtNanos - now <= earlyNanos()) {
             askAtNanos = now;
         }
+    }
+
+    private long earlyNanos() {
+        return options.renewNanos() / 4;
+    }
+
+    /** Returns how long a member counts a lease, from its request. */
+    public long durationNanos() {
+        return options.shortened(options.durationNanos());
+    }
+
+    /** Returns the longest round trip to the leader with which a lease can arrive before the previous one ends. */
+    public long allowedRoundTripNanos() {
+        return durationNanos() - (options.renewNanos() - earlyNanos());
     }
 
     /**

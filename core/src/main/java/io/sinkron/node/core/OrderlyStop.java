@@ -1,5 +1,7 @@
 package io.sinkron.node.core;
 
+import io.sinkron.node.health.SlowMembers;
+import java.util.Comparator;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.Member;
@@ -65,6 +67,7 @@ final class OrderlyStop {
     private final Services services;
     private final Group group;
     private final LeaderDuties duties;
+    private final SlowMembers slowMembers;
     private final CallEnds ends;
     private final Outputs outputs;
     private final TreeSet<NodeId> granted = new TreeSet<>();
@@ -85,6 +88,7 @@ final class OrderlyStop {
             Services services,
             Group group,
             LeaderDuties duties,
+            SlowMembers slowMembers,
             CallEnds ends,
             Outputs outputs) {
         this.self = self;
@@ -94,6 +98,7 @@ final class OrderlyStop {
         this.services = services;
         this.group = group;
         this.duties = duties;
+        this.slowMembers = slowMembers;
         this.ends = ends;
         this.outputs = outputs;
     }
@@ -199,7 +204,7 @@ final class OrderlyStop {
                 .filter(id -> group.stays(id, now))
                 .toList();
         List<NodeId> able =
-                others.stream().filter(id -> duties.isStopping(id).isPresent()).toList();
+                others.stream().filter(id -> duties.isStopping(id).isPresent()).sorted(Comparator.comparing(slowMembers::isSlow)).toList();
         if (!able.isEmpty() && now - transferAtNanos >= 0) {
             transferAtNanos = now + TRANSFER_NANOS;
             raft.transfer(Optional.of(able.get(transfers++ % able.size())), now);
