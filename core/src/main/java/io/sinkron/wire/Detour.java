@@ -2,8 +2,8 @@ package io.sinkron.wire;
 
 import io.sinkron.NodeId;
 import io.sinkron.machine.cache.CacheMessage;
-import io.sinkron.machine.queue.QueueMessage;
 import io.sinkron.machine.cluster.ClusterMessage;
+import io.sinkron.machine.queue.QueueMessage;
 import io.sinkron.spi.Message;
 import org.jspecify.annotations.NullMarked;
 
@@ -17,7 +17,8 @@ public record Detour(NodeId from, long incarnation, NodeId to, Message message) 
     /** Rejects a message that must travel directly. */
     public Detour {
         if (!carries(message)) {
-            throw new IllegalArgumentException("a detour can't carry " + message.getClass().getSimpleName());
+            throw new IllegalArgumentException(
+                    "a detour can't carry " + message.getClass().getSimpleName());
         }
     }
 

@@ -123,7 +123,7 @@ class GoldenWireTest {
                 .with(InstallSnapshot.class, new InstallSnapshot(1, 2, 3, 4, 5, members, 6, 7, chunk, 8))
                 .with(Grant.class, grants.toArray())
                 .with(Answer.class, answers(QueueAnswer.class, QueueReply.class))
- .with(Detour.class, new Detour(N1, 3, N2, (Message) grants.get(0)));
+                .with(Detour.class, new Detour(N1, 3, N2, (Message) grants.get(0)));
         MessageWire wire = new MessageWire();
         int newest = MessageWire.VERSIONS.max();
         Golden golden = new Golden("messages");
@@ -133,7 +133,8 @@ class GoldenWireTest {
                 ClusterMessage.class,
                 LockMessage.class,
                 QueueMessage.class,
-                CacheMessage.class, Detour.class)) {
+                CacheMessage.class,
+                Detour.class)) {
             byte[] bytes = wire.encode((Message) message, newest);
             golden.add(name(message), bytes);
             assertEquals(message, wire.decode(ByteBuffer.wrap(bytes), newest));

@@ -3,6 +3,8 @@ package io.sinkron.wire;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.sinkron.Bytes;
+import io.sinkron.NodeId;
+import io.sinkron.machine.queue.QueueMessage;
 import io.sinkron.machine.raft.RaftMessage.AppendEntries;
 import io.sinkron.machine.raft.RaftMessage.Proposals;
 import io.sinkron.spi.LogEntry;
@@ -46,6 +48,26 @@ class RepeatFilterTest {
         filter.arrived(filter.sent(ONE, 1 << 20, 3 * SECOND), 4 * SECOND);
         filter.reconnected();
         assertEquals(Optional.of(ONE), filter.withoutRepeats(ONE, 4 * SECOND));
+    }
+
+    @Test
+    void aDetourRepeatsOnlyWhatIsUnderWayBetweenTheSameMembers() {
+        filter.sent(detour("n1", "n2", 1), 1 << 20, 0);
+        assertEquals(Optional.empty(), filter.withoutRepeats(detour("n1", "n2", 1), SECOND));
+        assertEquals(Optional.of(detour("n1", "n2", 2)), filter.withoutRepeats(detour("n1", "n2", 1, 2), SECOND));
+        for (Message other : List.of(
+                detour("n3", "n2", 1),
+                detour("n1", "n3", 1),
+                detour("n1", "n2", 1).message())) {
+            assertEquals(Optional.of(other), filter.withoutRepeats(other, SECOND));
+        }
+    }
+
+    private static Detour detour(String from, String to, long... sequences) {
+        List<QueueMessage.Reply> replies = LongStream.of(sequences)
+                .<QueueMessage.Reply>mapToObj(sequence -> new QueueMessage.NotOwner(sequence, 1, false))
+                .toList();
+        return new Detour(NodeId.of(from), 1, NodeId.of(to), new QueueMessage.Replies(1, replies));
     }
 
     @Test

@@ -1,7 +1,5 @@
 package io.sinkron.node.core;
 
-import io.sinkron.node.health.SlowMembers;
-import java.util.Comparator;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.Member;
@@ -17,8 +15,10 @@ import io.sinkron.node.Outputs;
 import io.sinkron.node.group.Group;
 import io.sinkron.node.group.LeaderDuties;
 import io.sinkron.node.group.LeaderLink;
+import io.sinkron.node.health.SlowMembers;
 import io.sinkron.node.state.ReplicatedState;
 import io.sinkron.node.stores.Services;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -203,8 +203,10 @@ final class OrderlyStop {
                 .filter(id -> !id.equals(self) && raft.configuration().isVoter(id))
                 .filter(id -> group.stays(id, now))
                 .toList();
-        List<NodeId> able =
-                others.stream().filter(id -> duties.isStopping(id).isPresent()).sorted(Comparator.comparing(slowMembers::isSlow)).toList();
+        List<NodeId> able = others.stream()
+                .filter(id -> duties.isStopping(id).isPresent())
+                .sorted(Comparator.comparing(slowMembers::isSlow))
+                .toList();
         if (!able.isEmpty() && now - transferAtNanos >= 0) {
             transferAtNanos = now + TRANSFER_NANOS;
             raft.transfer(Optional.of(able.get(transfers++ % able.size())), now);

@@ -10,6 +10,8 @@ import io.sinkron.machine.cache.CacheAnswer.Listed;
 import io.sinkron.machine.cache.MemoryTable.ForgetDead;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.cluster.ClusterCommand;
+import io.sinkron.machine.lock.LockAnswer;
+import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.AnswerBodies;
 import io.sinkron.machine.queue.QueueReply;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
@@ -64,6 +66,9 @@ public final class Stores {
     private static final int MAX_RESENDS = 5;
 
     private static final long RETRY_MILLIS = 1_000;
+
+    /** A cheap read, whose answer doesn't matter. */
+    private static final LockCommand ANY_READ = new LockCommand.ReadSessions("none");
 
     private final NodeOptions options;
     private final long incarnation;
@@ -201,12 +206,25 @@ public final class Stores {
 
     /**
      * Raises the view's epoch if the external store knows a higher one from an earlier cluster, because the store
-     * refuses all epochs up to that.
+     * refuses all epochs up to that. A slow node may merely be behind its own cluster, and would then answer each new
+     * view with another one. So a linearizable read must bring it up to date first.
      */
     void passEpoch(long stored, long now) {
         if (stored > viewEpoch && stored > passedEpoch) {
             passedEpoch = stored;
-            proposer.housekeeping(new ClusterCommand.PassEpoch(stored), false, now);
+            Asker caughtUp = (answer, at) -> {
+                if (!(answer instanceof LockAnswer)) {
+                    passedEpoch = 0;
+                } else if (stored > viewEpoch) {
+                    proposer.housekeeping(new ClusterCommand.PassEpoch(stored), false, at);
+                }
+            };
+            reads.submit(
+                            ANY_READ,
+                            caughtUp,
+                            now + MAX_RESENDS * options.limits().resendNanos(),
+                            now)
+                    .ifPresent(refusal -> caughtUp.answered(refusal, now));
         }
     }
 

@@ -46,6 +46,7 @@ final class StateHash {
             "RaftState.now",
             "WriteStream.log",
             "WriteStream.now",
+            "WriteStream.persistedAt",
             "OutstandingWrite.since",
             "Replication.leaderSince",
             "Replication.heartbeatDeadline",
