@@ -33,6 +33,11 @@ final class ServerProcesses implements AutoCloseable {
 
         /** The command that starts a program there. */
         List<String> command(int index);
+
+        /** Returns the port at which the others reach a node that listens on this one. */
+        default int publicPort(int index, int port) throws IOException {
+            return port;
+        }
     }
 
     private static final Hosts LOOPBACK = new Hosts() {
@@ -91,7 +96,7 @@ final class ServerProcesses implements AutoCloseable {
                     .append('=')
                     .append(hosts.address(i))
                     .append(':')
-                    .append(ports.get(i));
+                    .append(hosts.publicPort(i, ports.get(i)));
         }
         List<String> arguments = new ArrayList<>(List.of(
                 "server",
@@ -103,6 +108,9 @@ final class ServerProcesses implements AutoCloseable {
                 hosts.address(index) + ":" + ports.get(COUNT + index),
                 "--data-dir",
                 directory.resolve(id(index)).toString()));
+        if (hosts.publicPort(index, ports.get(index)) != ports.get(index)) {
+            arguments.addAll(List.of("--bind", hosts.address(index) + ":" + ports.get(index)));
+        }
         arguments.addAll(options);
         return Program.start(
                 hosts.command(index), code, Map.of("SINKRON_LOG_LEVEL", "INFO"), arguments.toArray(String[]::new));

@@ -29,10 +29,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A member that has a lease but can't work says so, and the cluster goes on without it where it can. */
@@ -130,8 +133,30 @@ class HealthPromisesTest {
         assertTrue(held.isValid());
     }
 
+    @Tag("slow")
+    @ParameterizedTest
+    @MethodSource("seedsOfSlowDisks")
+    void aClusterWhoseDisksAreAllSlowKeepsServingWithAnySeed(long seed) {
+        three.close();
+        three = new SimulatedNodes(Memory.REPLICATED, options -> options, seed);
+        // Half of all seeds have a wrong wall clock, which its member announces with a view.
+        pass(5);
+        lockOnSlowDisks();
+        three.until(() -> IntStream.range(0, 3)
+                .allMatch(i -> cluster(i).findings().stream().allMatch(FindingCode.CLOCK_OFF::matches)));
+    }
+
+    static LongStream seedsOfSlowDisks() {
+        return LongStream.range(60, 100);
+    }
+
     @Test
     void aClusterWhoseDisksAreAllSlowKeepsServing() {
+        lockOnSlowDisks();
+        awaitWell();
+    }
+
+    private void lockOnSlowDisks() {
         // Each force takes up to 1.8 s, so one disk is often far behind the others.
         DiskQuality slow = new DiskQuality(20_000, 500_000, 1, 1_800_000_000L, 0, 0, 0, 0);
         three.machines().forEach(node -> node.disk().quality(slow));
@@ -146,7 +171,6 @@ class HealthPromisesTest {
         assertEquals(epoch, cluster(0).status().view().epoch());
 
         three.machines().forEach(node -> node.disk().quality(DiskQuality.PERFECT));
-        awaitWell();
     }
 
     @ParameterizedTest

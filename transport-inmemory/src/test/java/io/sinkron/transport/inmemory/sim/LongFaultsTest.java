@@ -48,7 +48,8 @@ class LongFaultsTest {
     private static final int NAMES = 4;
 
     /** These only delay some messages. For all other faults, a finding must name the cause. */
-    private static final Set<FaultKind> DELAYS = Set.of(FaultKind.LATE, FaultKind.SLOW_LINK, FaultKind.SLOW_NODE);
+    private static final Set<FaultKind> DELAYS = Set.of(
+            FaultKind.LATE, FaultKind.SLOW_LINK, FaultKind.SLOW_NODE, FaultKind.SLOW_MEMBER, FaultKind.LOSSY_MEMBER);
 
     @Test
     void aLeaderWhoseDiskHangs() {

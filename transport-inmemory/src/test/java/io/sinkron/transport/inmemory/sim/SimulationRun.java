@@ -46,6 +46,9 @@ final class SimulationRun {
     /** So near to the others a node that was replaced has to come before it's counted on. */
     private static final long CAUGHT_UP_ENTRIES = 64;
 
+    /** How long a gray fault lasts before the majority is probed, so that the probes can't slip through its beginning. */
+    private static final long GRAY_NANOS = Duration.ofSeconds(10).toNanos();
+
     private static final long FINDINGS_END_NANOS = Duration.ofSeconds(150).toNanos();
 
     private final SimulationPlan plan;
@@ -132,6 +135,7 @@ final class SimulationRun {
                 new FindingInvariants(parts.scheduler(), true),
                 new AuditFindings(marks),
                 new Sightings(marks),
+                new GraySightings(marks, parts.scheduler()),
                 new RaftSightings(marks));
     }
 
@@ -293,7 +297,11 @@ final class SimulationRun {
         int outside = careful ? Math.min(1, minority) : random.nextInt(minority + 1);
         List<SimulatedNode> shuffled = new ArrayList<>();
         nodes.forEach(node -> shuffled.add(random.nextInt(shuffled.size() + 1), node));
-        faults.leaveOutside(shuffled.subList(0, outside), chosenFaults.mayDie());
+        if (Swarm.GRAY.stream().anyMatch(chosenFaults::has) && random.chance(0.7)) {
+            leaveGrayFault(shuffled, outside);
+        } else {
+            faults.leaveOutside(shuffled.subList(0, outside), chosenFaults.mayDie());
+        }
         List<CoreProbe> probes = new ArrayList<>();
         for (SimulatedNode node : shuffled.subList(outside, nodes.size())) {
             CoreProbe probe = new CoreProbe(new ClientSide(world, nodes, seed.split("probe")), node.id());
@@ -306,6 +314,23 @@ final class SimulationRun {
                     "after " + plan.recoveryNanos() / 2_000_000 + " ms: " + probes);
         }
         recorder.marks().reached("served without the others");
+    }
+
+    /** Lets the first nodes limp. If there are none, it breaks a link between followers, which must both go on serving. */
+    private void leaveGrayFault(List<SimulatedNode> shuffled, int limping) {
+        faults.leaveLimping(shuffled.subList(0, limping));
+        cluster.runFor(GRAY_NANOS);
+        List<NodeId> followers = shuffled.stream()
+                .flatMap(node -> node.machine().stream())
+                .map(Node::status)
+                .filter(status -> status.role() == Role.FOLLOWER
+                        && status.leader().isPresent()
+                        && status.level() >= FeatureLevel.V6)
+                .map(NodeStatus::self)
+                .toList();
+        if (limping == 0 && followers.size() >= 2) {
+            faults.leaveBroken(followers.get(0), followers.get(1));
+        }
     }
 
     /** Liveness: with everything whole, all clients end, all nodes serve, agree, and have settled, within the bound. */

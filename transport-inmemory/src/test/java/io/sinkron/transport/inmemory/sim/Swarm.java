@@ -43,6 +43,10 @@ import java.util.function.Supplier;
  * needs a full window, a long log or a crowded cache is otherwise never reached.
  */
 final class Swarm {
+    /** The faults under which a member limps for long. */
+    static final List<FaultKind> GRAY =
+            List.of(FaultKind.SLOW_MEMBER, FaultKind.LOSSY_MEMBER, FaultKind.BROKEN_LINK, FaultKind.SLOW_DISK);
+
     private static final long MILLI = 1_000_000;
 
     private final SeededRandom random;
@@ -108,6 +112,10 @@ final class Swarm {
         means.put(FaultKind.STEP_PAUSE, delays.chance(0.4) ? delays.nextLong(1_000, 8_000) * MILLI : 0);
         SeededRandom hangs = random.split("hanging disks");
         means.put(FaultKind.DISK_HANG, hangs.chance(0.25) ? hangs.nextLong(15_000, 60_000) * MILLI : 0);
+        SeededRandom gray = random.split("gray");
+        for (FaultKind kind : GRAY) {
+            means.put(kind, gray.chance(0.2) ? gray.nextLong(20_000, 60_000) * MILLI : 0);
+        }
         return means;
     }
 

@@ -86,7 +86,7 @@ public final class FaultDraw {
 
     private static int needed(FaultKind kind) {
         return switch (kind) {
-            case PROXY, CLOG, SWIZZLE, SLOW_LINK, PARTITION -> 2;
+            case PROXY, CLOG, SWIZZLE, SLOW_LINK, PARTITION, BROKEN_LINK -> 2;
             case DAMAGE, WIPE, CLOCK, ADDRESS -> 3;
             case FOREIGN_DISK -> 2;
             case RESET -> Integer.MAX_VALUE;
@@ -128,6 +128,7 @@ public final class FaultDraw {
             case OPTIONS, FOREIGN_DISK -> 500 + source.nextLong(8_000);
             case STORE_AWAY, DISK_STALL, DISK_FULL -> source.nextLong(5_000);
             case DISK_HANG -> 5_000 + source.nextLong(15_000);
+            case SLOW_MEMBER, LOSSY_MEMBER, BROKEN_LINK, SLOW_DISK -> 10_000 + source.nextLong(20_000);
             case SLOW_LINK, SLOW_NODE -> 500 + source.nextLong(6_000);
             case DAMAGE, WIPE -> 500 + source.nextLong(5_000);
         };

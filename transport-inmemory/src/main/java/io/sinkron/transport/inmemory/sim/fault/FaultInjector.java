@@ -52,6 +52,7 @@ public final class FaultInjector {
     private final ReturnedLeases returned;
     private final Outsiders outsiders;
     private final WrongStarts wrongStarts;
+    private final GrayFaults gray;
     private boolean stopped;
 
     /**
@@ -74,6 +75,7 @@ public final class FaultInjector {
         this.clients = clients;
         this.clientCuts = new ClientCuts(world.network().connections(), nodes, clients);
         this.outsiders = new Outsiders(world, nodes, random.split("outside"));
+        this.gray = new GrayFaults(world);
         this.wrongStarts = new WrongStarts(world, nodes, random.split("wrong starts"));
     }
 
@@ -106,6 +108,18 @@ public final class FaultInjector {
         outsiders.leave(outside, mayDie);
     }
 
+    /** Makes the network or the disk of these nodes slow until the next {@link #stop}, and repairs everything else. */
+    public void leaveLimping(List<SimulatedNode> limping) {
+        stop();
+        limping.forEach(node -> gray.limp(node, random.split("limping " + node.id())));
+    }
+
+    /** Breaks the link between two members until the next {@link #stop}. */
+    public void leaveBroken(NodeId from, NodeId to) {
+        mark("left broken: a link");
+        gray.brokenLink(from, to, random.split("left broken"));
+    }
+
     /** Ends all faults and repairs everything. */
     public void stop() {
         stopped = true;
@@ -116,6 +130,7 @@ public final class FaultInjector {
         world.store().away(false);
         for (SimulatedNode node : nodes) {
             node.disk().quality(DiskQuality.PERFECT);
+            node.disk().slowSyncs(0);
             node.disk().goOn();
             calm(node);
             if (node.disk().isDamaged()) {
@@ -199,6 +214,16 @@ public final class FaultInjector {
                 } else {
                     wrongStarts.elsewhere(node(fault), nanos, source);
                 }
+            }
+            case SLOW_MEMBER -> afterwards(nanos, gray.slowMember(node(fault).id(), source));
+            case LOSSY_MEMBER -> afterwards(nanos, gray.lossyMember(node(fault).id(), source));
+            case BROKEN_LINK -> {
+                Cut link = link(node(fault), source);
+                afterwards(nanos, gray.brokenLink(link.from(), link.to(), source));
+            }
+            case SLOW_DISK -> {
+                boolean areAll = !faults.oneNodeAtATime() && source.nextBoolean();
+                afterwards(nanos, gray.slowDisks(areAll ? nodes : List.of(node(fault)), source));
             }
             case CLOCK -> wrongStarts.withWrongClocks(nanos, source);
         }

@@ -64,7 +64,15 @@ public enum FaultKind {
     /** One process pauses right after it has sent one kind of message, or given one kind of answer. */
     STEP_PAUSE(true),
     /** A disk does nothing for so long that its member gives up its lease. */
-    DISK_HANG(true);
+    DISK_HANG(true),
+    /** All messages to and from a member are late, for tens of seconds. */
+    SLOW_MEMBER(true),
+    /** A member loses packets for tens of seconds, and TCP sends them again. */
+    LOSSY_MEMBER(true),
+    /** Two members can't reach each other for tens of seconds, in one direction or in both. */
+    BROKEN_LINK(true),
+    /** Each sync of one disk, or of all, takes up to seconds, for tens of seconds. */
+    SLOW_DISK(true);
 
     private final boolean takesANode;
 

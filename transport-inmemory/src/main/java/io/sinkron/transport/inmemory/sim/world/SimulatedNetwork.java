@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +25,8 @@ public final class SimulatedNetwork {
 
     /** TCP repeats a lost packet after this time, at the earliest. */
     private static final long RETRANSMISSION_NANOS = 200_000_000;
+
+    private static final int MAX_RETRANSMISSIONS = 5;
 
     /** Takes what arrives at a node. */
     public interface Receiver {
@@ -76,6 +79,7 @@ public final class SimulatedNetwork {
         private final SeededRandom random;
         private final Deque<Packet> remembered = new ArrayDeque<>();
         private final List<Packet> held = new ArrayList<>();
+        private final Map<Message.Lane, Long> stalledUntilNanos = new EnumMap<>(Message.Lane.class);
         private boolean cut;
         private boolean clogged;
         private long extraNanos;
@@ -97,6 +101,8 @@ public final class SimulatedNetwork {
     private final Addresses addresses = new Addresses();
     private final Map<NodeId, Map<NodeId, Long>> incarnations = new TreeMap<>();
     private final Map<Link, LinkState> links = new TreeMap<>();
+    private final Map<NodeId, Long> slowNodes = new TreeMap<>();
+    private final Map<NodeId, Double> lossyNodes = new TreeMap<>();
     private final AccessLinks access = new AccessLinks();
     private final SimulatedConnections connections;
     private LinkQuality quality = LinkQuality.PERFECT;
@@ -205,6 +211,16 @@ public final class SimulatedNetwork {
         link(from, to).extraNanos = extraNanos;
     }
 
+    /** Adds to the delay of everything that a node sends or receives; 0 for no more. */
+    public void slow(NodeId node, long extraNanos) {
+        slowNodes.put(node, extraNanos);
+    }
+
+    /** Loses this share of the packets that a node sends or receives, which TCP then repeats; 0 for no more. */
+    public void lossy(NodeId node, double probability) {
+        lossyNodes.put(node, probability);
+    }
+
     /** The process of a member has ended and its machine runs: its peers see its connections close, unless a link is blocked. */
     void ended(NodeId node) {
         for (NodeId peer : receivers.keySet()) {
@@ -229,6 +245,8 @@ public final class SimulatedNetwork {
     /** Ends all partitions and clogs, and makes every link perfect. Messages in flight stay in flight. */
     public void heal() {
         quality = LinkQuality.PERFECT;
+        slowNodes.clear();
+        lossyNodes.clear();
         for (Link link : List.copyOf(links.keySet())) {
             cut(link.from, link.to, false);
             clog(link.from, link.to, false);
@@ -303,9 +321,24 @@ public final class SimulatedNetwork {
                 : delay;
     }
 
+    /** Returns the delay that slow and lossy ends add. A lost packet holds up its lane, twice as long each time. */
+    private long limpNanos(LinkState link, NodeId from, NodeId to, Message.Lane lane) {
+        double loss = Math.max(lossyNodes.getOrDefault(from, 0.0), lossyNodes.getOrDefault(to, 0.0));
+        long stall = Math.max(0, link.stalledUntilNanos.getOrDefault(lane, 0L) - scheduler.nowNanos());
+        if (stall == 0 && loss > 0) {
+            for (int lost = 0; lost < MAX_RETRANSMISSIONS && link.random.chance(loss); lost++) {
+                stall += RETRANSMISSION_NANOS << lost;
+            }
+            link.stalledUntilNanos.put(lane, scheduler.nowNanos() + stall);
+        }
+        return stall + slowNodes.getOrDefault(from, 0L) + slowNodes.getOrDefault(to, 0L);
+    }
+
     private void underWay(LinkState link, Packet packet, long delayNanos) {
         long sendingNanos = access.sendingNanos(packet.from, packet.to, packet.encoded.length);
-        long travelNanos = delayNanos + access.distanceNanos(packet.from, packet.to);
+        long travelNanos = delayNanos
+                + access.distanceNanos(packet.from, packet.to)
+                + limpNanos(link, packet.from, packet.to, packet.message.lane());
         if (sendingNanos == 0) {
             travel(link, packet, travelNanos);
         } else if (!link.lanes.add(
@@ -413,7 +446,9 @@ public final class SimulatedNetwork {
         @Override
         public long delayNanos(NodeId from, NodeId to) {
             LinkState link = link(from, to);
-            return delay(link, quality) + (link.random.chance(quality.lossProbability()) ? RETRANSMISSION_NANOS : 0);
+            return delay(link, quality)
+                    + limpNanos(link, from, to, Message.Lane.DATA)
+                    + (link.random.chance(quality.lossProbability()) ? RETRANSMISSION_NANOS : 0);
         }
     }
 }

@@ -36,7 +36,7 @@ public final class FindingInvariants implements WorldObserver {
 
     /** The codes that explain a failing call, beside all critical ones. */
     private static final Set<String> CAUSES =
-            Set.of("member-unreachable", "disk-slow", "disk-full", "state-filling", "state-full");
+            Set.of("member-unreachable", "member-slow", "disk-slow", "disk-full", "state-filling", "state-full");
 
     /** The codes that tell of a past event, and stay for 15 minutes after it. */
     private static final Set<String> OF_THE_PAST = Set.of(
