@@ -104,6 +104,7 @@ class ServedClientsTest {
         long index = old.status(member).commitIndex();
         long until = old.status(member).clusterTimeMillis() + 60_000;
         client.send(new Hello(ID));
+        old.members.settle();
         client.send(new Propose(1, 1, until, false, new LockCommand.ReportJob("j", JobPlan.NONE, 1, Optional.empty())));
         client.send(new Propose(2, 1, until, false, new LockCommand.ControlJob("j", LockCommand.JobAction.PAUSE, 1)));
         old.members.settle();
