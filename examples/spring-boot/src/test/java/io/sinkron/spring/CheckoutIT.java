@@ -8,6 +8,7 @@ import io.sinkron.FreePorts;
 import io.sinkron.Manual;
 import io.sinkron.Postgres;
 import io.sinkron.Sinkron;
+import io.sinkron.transport.netty.NettyTransport;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -84,6 +85,7 @@ class CheckoutIT {
         return Sinkron.builder()
                 .node("n1")
                 .members("n1=" + address)
+                .transport(NettyTransport.create())
                 .dataDirectory(directory)
                 .start();
     }

@@ -328,9 +328,11 @@ class OutboxSenderTest {
     void theOutboxIsNoConditionOfReadinessAndCanBeSwitchedOff() {
         assertEquals(Set.of(ServiceKind.LOCKS), app.getBean(UsedServices.class).all(), "only for ShedLock");
         var manager = new DataSourceTransactionManager(pool);
-        for (String off : List.of("sinkron.outbox.enabled=false", "sinkron.enabled=false")) {
+        for (String off : List.of(
+                "sinkron.outbox.enabled=false", "sinkron.enabled=false", "sinkron.outbox.relay-enabled=false")) {
             try (var without = Apps.start(node, pool, manager, WithOutbox.class, off)) {
                 assertEquals(Map.of(), without.getBeansOfType(OutboxRelay.class));
+                assertEquals(off.contains("relay"), without.containsBean("sinkronOutboxSender"));
                 assertFalse(without.containsBean("sinkronOutboxMetrics"));
             }
         }
