@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.sinkron.Bytes;
+import io.sinkron.LeftThreads;
 import io.sinkron.Subscription;
 import io.sinkron.cache.CacheEvent;
 import io.sinkron.cluster.ClusterService;
@@ -89,5 +90,11 @@ class EventsTest {
         events.close();
         thread.join();
         assertEquals(0, calls.size());
+    }
+
+    @Test
+    void aSubscriptionAfterTheCloseLeavesNoThread() throws Exception {
+        events.close();
+        LeftThreads.assertNone(() -> events.subscribe("late", event -> {}));
     }
 }

@@ -18,15 +18,23 @@ import org.junit.jupiter.api.function.Executable;
 class PauseSweepTest {
     private static final Pattern ONLY = Pattern.compile(System.getProperty("sinkron.pauses.only", ""));
 
-    /** Each of their trials starts and closes a node. */
-    private static final Set<Races> SLOW =
-            EnumSet.of(Races.SEND_AND_NODE_CLOSE, Races.LOCK_AND_NODE_CLOSE, Races.CONSUMER_AND_NODE_CLOSE);
+    /** Each of their trials needs a new node, which takes much longer for a member than for a client. */
+    private static final Set<Races> SLOW = EnumSet.of(
+            Races.EVENTS_AND_NODE_CLOSE,
+            Races.SEND_AND_NODE_CLOSE,
+            Races.LOCK_AND_NODE_CLOSE,
+            Races.CONSUMER_AND_NODE_CLOSE);
 
     private final ClassLoader loader = new PausingLoader();
 
     @TestFactory
     Stream<DynamicTest> quickRacesAtAMember() {
         return sweeps(Stream.of(Races.values()).filter(race -> !SLOW.contains(race)), false, 1);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> otherRacesAtAClient() {
+        return sweeps(SLOW.stream(), true, 1);
     }
 
     @TestFactory

@@ -34,6 +34,7 @@ final class Trial {
     private final int maxVisits;
     private final Map<String, Integer> visits = new ConcurrentHashMap<>();
     private final Set<String> reached = new ConcurrentSkipListSet<>();
+    private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
     private final AtomicLong steps = new AtomicLong();
     private final AtomicBoolean hasSecondBegun = new AtomicBoolean();
     private final CompletableFuture<Void> firstEnd = new CompletableFuture<>();
@@ -52,7 +53,7 @@ final class Trial {
 
     /** Runs both calls, and checks the outcome. */
     void run() throws Exception {
-        PausePoints.observer = point -> steps.incrementAndGet();
+        PausePoints.observer = point -> countStep();
         awaitQuiet(IDLE_MILLIS, () -> false);
         PausePoints.observer = this::reach;
         begin(race.first(), firstEnd);
@@ -71,7 +72,7 @@ final class Trial {
     }
 
     private void reach(String instruction) {
-        steps.incrementAndGet();
+        countStep();
         if (hasSecondBegun.get()) {
             return;
         }
@@ -84,6 +85,18 @@ final class Trial {
         }
     }
 
+    private void countStep() {
+        steps.incrementAndGet();
+        threads.add(Thread.currentThread());
+    }
+
+    /** On a busy machine, a thread that takes no step may only be waiting for a processor. */
+    private boolean isAnotherThreadRunnable() {
+        return threads.stream()
+                .anyMatch(
+                        thread -> !thread.equals(Thread.currentThread()) && thread.getState() == Thread.State.RUNNABLE);
+    }
+
     private boolean beginSecond() {
         boolean isNow = hasSecondBegun.compareAndSet(false, true);
         if (isNow) {
@@ -92,7 +105,7 @@ final class Trial {
         return isNow;
     }
 
-    private static void begin(Executable call, CompletableFuture<Void> end) {
+    private void begin(Executable call, CompletableFuture<Void> end) {
         Thread thread = new Thread(() -> {
             try {
                 call.execute();
@@ -102,6 +115,7 @@ final class Trial {
             }
         });
         thread.setDaemon(true);
+        threads.add(thread);
         thread.start();
     }
 
@@ -111,7 +125,7 @@ final class Trial {
         while (quietMillis < millis && !isOver.getAsBoolean() && System.nanoTime() - began < MAX_PAUSE_NANOS) {
             long before = steps.get();
             sleepOneMillisecond();
-            quietMillis = steps.get() == before ? quietMillis + 1 : 0;
+            quietMillis = steps.get() == before && !isAnotherThreadRunnable() ? quietMillis + 1 : 0;
         }
     }
 
