@@ -347,6 +347,21 @@ class JobRecordPromisesTest {
     }
 
     @Test
+    void aRequestDoesNotEndATimerWhoseScheduleFailsForThePast() {
+        int pod = start();
+        Schedule onlyAhead = after -> {
+            assertTrue(after.isAfter(now().minusSeconds(20)));
+            return every(100).next(after);
+        };
+        locks(pod).schedule("j", onlyAhead, counted);
+        nodes.until(() -> !runs.isEmpty());
+        pass(30);
+        operate(JobAdministration::run);
+        pass(80);
+        assertEquals(List.of(runs.get(0), runs.get(0).plusSeconds(100)), runs);
+    }
+
+    @Test
     void anotherPodTakesOverARerunThatDies() {
         List<Integer> pods = List.of(start(), pod());
         Schedule daily = dailyIn(5);
