@@ -91,6 +91,13 @@ class SnoopFilter {
         forgetBeyondLimits();
     }
 
+    /** Notes that a node has written a line back. The entry keeps its age. */
+    void writtenBack(Bytes key, NodeId from) {
+        if (entries.get(key) instanceof Holders.Owner owner && owner.node().equals(from)) {
+            entries.put(key, new Holders.Owner(from, true));
+        }
+    }
+
     private void forgetBeyondLimits() {
         while (entries.size() > maxEntries || bytes > maxBytes) {
             remove(entries.keySet().iterator().next());
@@ -192,8 +199,16 @@ class SnoopFilter {
         /** Any node may hold the line in any state. */
         record Unknown() implements Holders {}
 
-        /** One node may hold it, as E or M; no other node has a copy. */
-        record Owner(NodeId node) implements Holders {}
+        /**
+         * One node may hold it, as E or M; no other node has a copy.
+         *
+         * @param hasWrittenBack whether it is probably clean again; only a hint, since the owner may have written since
+         */
+        record Owner(NodeId node, boolean hasWrittenBack) implements Holders {
+            Owner(NodeId node) {
+                this(node, false);
+            }
+        }
 
         /** These nodes may hold it as S, and main memory has its value; no node has it as E or M. */
         record Sharers(Set<NodeId> nodes) implements Holders {

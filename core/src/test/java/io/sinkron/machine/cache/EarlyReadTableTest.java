@@ -91,6 +91,20 @@ class EarlyReadTableTest {
     }
 
     @Test
+    void aWriteReadsEarlyOnlyIfTheOwnerHasWrittenBack() {
+        readLine(false);
+        assertEquals("Snoop", from(OTHER, new BusRdX(1, Replica.KEY, 6)));
+        from(READER, new SnoopResponse(1, Replica.KEY, 2, false, Optional.empty(), false));
+        assertEquals("Grant", happen("value is read"));
+        from(OTHER, new GrantAck(1, Replica.KEY, 2, true));
+        happen("data is stored");
+
+        assertEquals("Snoop, GetFenced", from(READER, new BusRdX(1, Replica.KEY, 7)));
+        happen("data is stored");
+        assertEquals("Snoop, read void", state(), "the owner may have written again");
+    }
+
+    @Test
     void anUpgradeInPlaceReadsNothing() {
         readLine(true);
         assertEquals("Snoop", from(READER, new BusUpgr(1, Replica.KEY, 6)));
