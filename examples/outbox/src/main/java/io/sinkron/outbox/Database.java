@@ -75,6 +75,9 @@ record Database(DataSource source, int timeoutSeconds) {
         if (timeoutSeconds > 0 && dialect != Dialect.H2) {
             statement.setQueryTimeout(timeoutSeconds);
         }
+        if (dialect == Dialect.POSTGRESQL) {
+            planEachTime(statement);
+        }
         int index = 1;
         for (Object argument : arguments) {
             if (argument instanceof List<?> list && dialect.hasArrays()) {
@@ -85,6 +88,21 @@ record Database(DataSource source, int timeoutSeconds) {
                     statement.setObject(index++, value);
                 }
             }
+        }
+    }
+
+    /**
+     * Keeps PostgreSQL from caching a plan. The plan for a small table scans all rows, and would still be used for a
+     * sudden backlog until the table is next analyzed. JDBC has no method for this.
+     */
+    private static void planEachTime(PreparedStatement statement) throws SQLException {
+        try {
+            Class<?> type = Class.forName("org.postgresql.PGStatement");
+            if (statement.isWrapperFor(type)) {
+                type.getMethod("setPrepareThreshold", int.class).invoke(statement.unwrap(type), 0);
+            }
+        } catch (ReflectiveOperationException anotherDriver) {
+            // The statement works with any plan.
         }
     }
 

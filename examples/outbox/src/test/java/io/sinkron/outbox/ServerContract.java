@@ -57,6 +57,24 @@ abstract class ServerContract extends OutboxContract {
     }
 
     @Test
+    void aSuddenBacklogIsNotReadWithThePlansForASmallTable() throws Exception {
+        try (HikariDataSource single = database.newPool("+00:00")) {
+            single.setMaximumPoolSize(1);
+            for (String body : bodies(20)) {
+                database.add(name, body);
+                forward(forwarder(single));
+            }
+            database.execute("INSERT INTO sinkron_outbox (queue, body) SELECT 'backlog', repeat('x', 1000)"
+                    + (database.dialect == Dialect.POSTGRESQL ? "::bytea" : "") + " FROM " + series(20_000));
+            Database session = new Database(single, 0);
+            long before = rowsRead(session);
+            forwarder(single).step();
+            long reads = rowsRead(session) - before;
+            assertTrue(reads < 10 * OutboxTable.PAGE, reads + " reads");
+        }
+    }
+
+    @Test
     void theRelayContinuesAfterAnOutageOfTheDatabaseAndAfterAnError() throws Exception {
         database.add(name, "first");
         AtomicInteger moments = new AtomicInteger();

@@ -113,7 +113,8 @@ final class TestDatabase implements AutoCloseable {
                         around.call();
                         Object result = method.invoke(target, arguments);
                         around.call();
-                        return result instanceof Connection || result instanceof PreparedStatement
+                        return List.of(Connection.class, PreparedStatement.class)
+                                        .contains(method.getReturnType())
                                 ? watched(method.getReturnType(), result, action)
                                 : result;
                     } catch (InvocationTargetException failed) {
