@@ -115,7 +115,6 @@ public final class LocalNodes implements AutoCloseable {
         return ports;
     }
 
-    /** How many there are. */
     /** Starts a server that is the only member of its cluster. */
     public static ServerNode startAlone(String id, Path data, int port) throws Exception {
         NodeId self = NodeId.of(id);
@@ -141,6 +140,7 @@ public final class LocalNodes implements AutoCloseable {
         return node;
     }
 
+    /** How many there are. */
     public int count() {
         return callers.size();
     }
