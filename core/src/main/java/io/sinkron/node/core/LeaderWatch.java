@@ -32,6 +32,7 @@ final class LeaderWatch {
     private Role role = Role.FOLLOWER;
     private long term;
     private long readyTerm;
+    private long activeEpoch;
 
     LeaderWatch(
             Raft raft,
@@ -94,7 +95,7 @@ final class LeaderWatch {
             route.beginLeadership(now);
         }
         if (isNewLeader) {
-            leaderLink.leaderChanged(now);
+            leaderLink.askForLease(now);
             outputs.publish(new NodeEvent.LeaderChanged(leader, term));
         }
         if (isChanged && leader.isPresent()) {
@@ -102,6 +103,20 @@ final class LeaderWatch {
             reads.leaderChanged(now);
             group.leaderChanged(now);
         }
+        askForLeaseIfAlone(wasOnDuty, now);
         return isChanged || wasOnDuty != duties.isOnDuty();
+    }
+
+    /**
+     * A single node needs one request to enter its own view, and another for its lease. If both waited for the timer of
+     * renewals, every test that starts a node would wait too.
+     */
+    private void askForLeaseIfAlone(boolean wasOnDuty, long now) {
+        long epoch = applier.state().view().active().epoch();
+        boolean hasAdvanced = duties.isOnDuty() && (!wasOnDuty || epoch != activeEpoch);
+        activeEpoch = epoch;
+        if (hasAdvanced && raft.configuration().members().size() == 1) {
+            leaderLink.askForLease(now);
+        }
     }
 }

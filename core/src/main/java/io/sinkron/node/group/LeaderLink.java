@@ -155,8 +155,8 @@ public final class LeaderLink {
         return lease.isValid(now);
     }
 
-    /** The leader changed: requests a lease from the new one at once. */
-    public void leaderChanged(long now) {
+    /** Requests a lease at once, for example from a new leader. */
+    public void askForLease(long now) {
         lease.askSoon(now);
     }
 
