@@ -24,12 +24,13 @@ class LocaleRulesTest {
     private static final String NAMED = "(?![^;]*\\b(Locale\\.|UTF_8|ISO_8859_1|US_ASCII))";
 
     /** Each of these has a sibling that takes a locale or a character set; a call may go over several lines. */
-    private static final Pattern BY_DEFAULT = Pattern.compile("\\b(String\\.format|printf)\\(\\s*+(?!Locale\\.)"
-            + "|\\.formatted\\(|\\.(toLowerCase|toUpperCase|getBytes)\\(\\)"
-            + "|\\b(Locale\\.getDefault|Charset\\.defaultCharset)\\(|\\bnew"
-            + " (InputStreamReader|OutputStreamWriter|FileReader|FileWriter|PrintStream|PrintWriter|Scanner|Formatter"
-            + "|DecimalFormat|SimpleDateFormat)\\(" + NAMED
-            + "|\\b(DateTimeFormatter\\.ofPattern|NumberFormat\\.get\\w*Instance)\\(" + NAMED);
+    private static final Pattern BY_DEFAULT =
+            Pattern.compile("\\.(?:formatted\\(|(toLowerCase|toUpperCase|getBytes)\\(\\))"
+                    + "|(?=\\w)(?<!\\w)(?:(String\\.format|printf)\\(\\s*+(?!Locale\\.)"
+                    + "|(Locale\\.getDefault|Charset\\.defaultCharset)\\(|new"
+                    + " (InputStreamReader|OutputStreamWriter|FileReader|FileWriter|PrintStream|PrintWriter|Scanner|Formatter"
+                    + "|DecimalFormat|SimpleDateFormat)\\(" + NAMED
+                    + "|(DateTimeFormatter\\.ofPattern|NumberFormat\\.get\\w*Instance)\\(" + NAMED + ")");
 
     @Test
     void noModuleDependsOnTheMachinesLocaleOrCharacterSet() throws IOException {

@@ -56,7 +56,11 @@ class LinksTest {
     void everyPageThatASourceNamesExists() throws IOException {
         Set<String> broken = new TreeSet<>();
         for (Path source : files(TOP, SOURCE)) {
-            Matcher page = PAGE.matcher(read(source));
+            String text = read(source);
+            if (!text.contains("docs/")) {
+                continue;
+            }
+            Matcher page = PAGE.matcher(text);
             while (page.find()) {
                 if (!exists(TOP.resolve(page.group(1)), page.group(2))) {
                     broken.add(TOP.relativize(source) + ": " + page.group());

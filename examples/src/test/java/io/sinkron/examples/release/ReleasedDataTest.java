@@ -11,14 +11,18 @@ import io.sinkron.examples.testkit.LocalRedis;
 import io.sinkron.examples.testkit.Release;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Opens what each release stored, and finds everything: half of it at that release's feature level, and half after
@@ -30,9 +34,24 @@ class ReleasedDataTest {
     @TempDir
     private Path folder;
 
+    @Test
+    void theDirectoriesOfTheLatestRelease() throws Exception {
+        checkDirectories(Release.LATEST);
+    }
+
+    static Set<Release> earlierReleases() {
+        return EnumSet.complementOf(EnumSet.of(Release.LATEST));
+    }
+
+    /** In the first tier, {@code ReleasedLogTest} replays these directories without waiting for elections and leases. */
+    @Tag("slow")
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("earlierReleases")
     void theDirectoriesOfThreeNodes(Release release) throws Exception {
+        checkDirectories(release);
+    }
+
+    private void checkDirectories(Release release) throws Exception {
         try (StoredCluster cluster = StoredCluster.unpack(release, "directories.zip", folder)) {
             cluster.start(List.of("n1", "n2", "n3"), Optional.empty(), UnaryOperator.identity());
             check(release, cluster, "snapshot", "log");
