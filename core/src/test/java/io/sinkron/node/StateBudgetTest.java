@@ -207,7 +207,11 @@ class StateBudgetTest {
         String receipt = receive(group, "once", 1).get(0).receipt();
         operate(group, N1, "once", new QueueOp.Nack(List.of(receipt), 0, false, "", true));
 
-        assertEquals(1, receive(group, "once", 1).size(), "the postponement has used up the only delivery");
+        var again = receive(group, "once", 1);
+        assertEquals(1, again.size(), "the postponement has used up the only delivery");
+
+        operate(group, N1, "once", new QueueOp.Nack(List.of(again.get(0).receipt()), 60_000, false, "", true));
+        assertEquals(List.of(), receive(group, "once", 1), "the postponement has lost its delay");
     }
 
     private Answer enqueueSmall(NodeGroup group) {

@@ -601,4 +601,14 @@ class ViewKeeperTest {
     private static Optional<ClusterCommand> activate(long epoch) {
         return Optional.of(new ActivateView(epoch));
     }
+
+    @Test
+    void aStartThatIsOlderThanACommandInTheLogIsRenumberedBeforeItJoins() {
+        lead(view(1, "n1", "n2"), true, 0);
+        keeper.startsInLog(node -> node.value().equals("n3") ? 7 : 0);
+        assertEquals(7, ask(1, member("n3", 3), 1).orElseThrow().latest());
+        assertEquals(NOTHING, tick(1));
+        ask(2, member("n3", 8), 1);
+        assertEquals(prepare(1, member("n1", 1), member("n2", 1), member("n3", 8)), tick(2));
+    }
 }

@@ -270,4 +270,9 @@ class GateTest {
             assertFalse(GATE.shows(new NodeEvent.LineInvalidated(Bytes.utf8(name))));
         }
     }
+
+    @Test
+    void everyServiceIsWarnedThatTheStateFills() {
+        assertTrue(GATE.shows(new NodeEvent.StateFilling(null)));
+    }
 }

@@ -6,8 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Sinkron;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockRequest;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -99,5 +102,39 @@ class DistributedLockTest {
         assertTrue(lock.tryLock());
         lock.unlock();
         assertFalse(Apps.isHeld(node, "d"));
+    }
+
+    @Test
+    void anUnlockLeavesTheThreadsOtherLocksHeld() throws Throwable {
+        Lock first = registry.obtain("first");
+        Lock second = registry.obtain("second");
+        call(first, "lock", HOUR);
+        call(second, "lock", HOUR);
+        first.unlock();
+        assertTrue(Apps.isHeld(node, "second"));
+        second.unlock();
+    }
+
+    @Test
+    void anInterruptDuringTheWaitIsAnInterruptedException() {
+        Thread waiter = Thread.currentThread();
+        try (LockHandle held = node.locks().lock(LockRequest.exclusive("e").owner("other"))) {
+            CompletableFuture<?> interrupt = Apps.inThread(() -> {
+                Apps.await(
+                        "the thread waits",
+                        () -> !node.locks()
+                                .administration()
+                                .status("e")
+                                .waiters()
+                                .isEmpty());
+                waiter.interrupt();
+                return null;
+            });
+            assertThrows(
+                    InterruptedException.class,
+                    () -> call(registry.obtain(held.name()), "tryLock", Apps.PATIENCE, HOUR));
+            interrupt.join();
+            assertFalse(Thread.interrupted());
+        }
     }
 }

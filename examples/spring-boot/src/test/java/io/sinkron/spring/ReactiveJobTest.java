@@ -4,9 +4,12 @@ import static io.sinkron.spring.Apps.PATIENCE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationRegistry;
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
 import io.sinkron.Sinkron;
@@ -40,6 +43,8 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 /** {@link RunOnce} on methods that return a {@code Mono} or a {@code Flux}. The daily jobs were due an hour ago. */
 @Timeout(120)
@@ -122,7 +127,7 @@ class ReactiveJobTest {
         node.close();
     }
 
-    private ConfigurableApplicationContext start(Supplier<Mono<?>> work, Class<?>... beans) {
+    private ConfigurableApplicationContext start(Supplier<Mono<?>> work, Object... beans) {
         String cron = "at=" + due.getSecond() + " " + due.getMinute() + " " + due.getHour() + " * * *";
         var app = Apps.start(Stream.concat(Stream.of(node, cron, new Work(work), transactions), Stream.of(beans))
                 .toArray());
@@ -181,8 +186,6 @@ class ReactiveJobTest {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("boot4")
     void aSecondCallForTheSameTickIsBusy() {
         Daily daily = daily(() -> runs.around(Mono.never()));
         Disposable call = daily.invoices().subscribe();
@@ -236,8 +239,6 @@ class ReactiveJobTest {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("boot4")
     void aDeploymentThatStopsMoreInstancesThanTheJobHasAttemptsLeavesItsTickOpen() {
         for (int stopped = 0; stopped < 3; stopped++) {
             Disposable call = daily(() -> runs.around(Mono.never())).invoices().subscribe();
@@ -266,8 +267,6 @@ class ReactiveJobTest {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("boot4")
     void aCallThatOnlyWaitsEndsQuietlyWhenTheShutdownCancelsIt() {
         Disposable holder = daily(() -> runs.around(Mono.never())).invoices().subscribe();
         Apps.await("it runs", () -> runs.running.get() == 1);
@@ -315,8 +314,6 @@ class ReactiveJobTest {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("boot4")
     void aJobDoesNotWaitForItsCallersTransaction() {
         Daily daily = daily(() -> first().inTransaction(runs.work(1)));
         daily.inTransaction(daily.report().then()).block(PATIENCE);
@@ -325,8 +322,6 @@ class ReactiveJobTest {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("boot4")
     void aCancelReachesTheResultEvenIfTheBodyHasSwallowedTheInterrupt() {
         CompletableFuture<Void> began = new CompletableFuture<>();
         Daily daily = daily(() -> {
@@ -339,5 +334,38 @@ class ReactiveJobTest {
         call.dispose();
         Apps.await("the lock is free", () -> !Apps.isHeld(node, "report"));
         assertTrue(runs.most.get() == 1 && runs.running.get() == 0, runs::toString);
+    }
+
+    @Test
+    void aJobContinuesItsSubscribersContextAndTrace() {
+        ObservationRegistry registry = ObservationRegistry.create();
+        registry.observationConfig().observationHandler(context -> true);
+        Observation request = Observation.start("request", registry);
+        CompletableFuture<ContextView> seen = new CompletableFuture<>();
+        start(() -> Mono.deferContextual(context -> Mono.just(seen.complete(context))), Daily.class, registry);
+        first().report()
+                .contextWrite(Context.of("tenant", "anna", "micrometer.observation", request))
+                .blockLast(PATIENCE);
+        assertEquals("anna", seen.join().get("tenant"));
+        assertSame(
+                request,
+                seen.join()
+                        .<Observation>get("micrometer.observation")
+                        .getContext()
+                        .getParentObservation());
+    }
+
+    @Test
+    void aJobThatStopsWithinALockedMethodFailsThatMethod() {
+        Mono<?> untilStopped = ReactiveCurrentLock.get()
+                .flatMap(lock -> Flux.interval(Duration.ofMillis(2)).any(step -> lock.isStopRequested()))
+                .then(Mono.error(new IllegalStateException("stopped")));
+        Daily daily = daily(() -> runs.around(untilStopped));
+        CompletableFuture<String> call = daily.locked("books", daily.invoices().thenReturn("done"))
+                .onErrorResume(failed -> Mono.just(failed.getMessage()))
+                .toFuture();
+        Apps.await("it runs", () -> runs.running.get() == 1);
+        apps.get(0).close();
+        assertEquals("stopped", call.join());
     }
 }

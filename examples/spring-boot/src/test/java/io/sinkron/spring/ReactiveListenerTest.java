@@ -3,6 +3,8 @@ package io.sinkron.spring;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationRegistry;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.queue.MessageQueue;
@@ -169,5 +171,27 @@ class ReactiveListenerTest {
         }
         Apps.await("it is cancelled", () -> Endless.RUNS.running.get() == 0 && !Apps.isHeld(node, "endless"));
         Apps.await("the message is back", () -> queue("endless").stats().ready() == 1);
+    }
+
+    static class Traced {
+        final CompletableFuture<Observation> seen = new CompletableFuture<>();
+
+        @QueueListener("traced")
+        public Mono<Boolean> work(String item) {
+            return Mono.deferContextual(context -> Mono.just(seen.complete(context.get("micrometer.observation"))));
+        }
+    }
+
+    @Test
+    void theResultContinuesTheTraceOfItsMessage() {
+        ObservationRegistry registry = ObservationRegistry.create();
+        registry.observationConfig().observationHandler(context -> true);
+        try (ConfigurableApplicationContext app = Apps.start(node, Traced.class, registry)) {
+            queue("traced").send("item");
+            CompletableFuture<Observation> seen = app.getBean(Traced.class).seen;
+            Apps.await("the message is handled", seen::isDone);
+            String observed = seen.join().getContext().toString();
+            assertTrue(observed.contains("traced"), observed);
+        }
     }
 }

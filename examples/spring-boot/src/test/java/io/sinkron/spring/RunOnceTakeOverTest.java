@@ -8,6 +8,9 @@ import io.sinkron.Sinkron;
 import io.sinkron.lock.LockGraph;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
+import io.sinkron.spring.job.ExtraCalls;
+import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
@@ -27,6 +30,7 @@ import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -35,6 +39,7 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.scheduling.config.ScheduledTask;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /** What a deployment does to a daily {@link RunOnce#untilDone} job whose latest tick was due an hour ago. */
 @Timeout(120)
@@ -115,6 +120,7 @@ class RunOnceTakeOverTest {
         mayEnd = true;
         apps.forEach(ConfigurableApplicationContext::close);
         node.close();
+        Apps.await("the threads have ended", () -> takeOverThreads().findAny().isEmpty());
     }
 
     private static String cron(LocalTime at) {
@@ -379,5 +385,32 @@ class RunOnceTakeOverTest {
         }
         call.join();
         assertEquals(1, runs.size());
+    }
+
+    /** Spring passes the events of a child context, such as that of a Feign client, on to its parent. */
+    @Test
+    void aChildContextNeitherStartsNorEndsTheTakeOver() {
+        var old = beginTick();
+        var app = start(() -> runs.add("new"), Scheduling.class, Invoices.class);
+        try (GenericApplicationContext child = new GenericApplicationContext(app)) {
+            child.refresh();
+            AvailabilityChangeEvent.publish(child, ReadinessState.ACCEPTING_TRAFFIC);
+            assertEquals(List.of(), takeOverThreads().toList());
+        }
+        AvailabilityChangeEvent.publish(app, ReadinessState.ACCEPTING_TRAFFIC);
+        old.close();
+        Apps.await("the take-over", () -> runs.size() == 1);
+    }
+
+    @Test
+    void aTickIsNotTakenOverOnceTheNextOneIsDue() {
+        var old = beginTick();
+        var app = startNew(Scheduling.class, Invoices.class);
+        Apps.await("the new instance waits", () -> waiters() == 1);
+        ReflectionTestUtils.setField(
+                app.getBean(ExtraCalls.class), "clock", Clock.offset(Clock.systemUTC(), Duration.ofDays(1)));
+        old.close();
+        awaitDecision(app);
+        assertEquals(List.of(), runs);
     }
 }

@@ -4,11 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.examples.http.Request;
+import io.sinkron.examples.http.Response;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -42,5 +46,15 @@ class DashboardScriptTest {
                     .forEach(found -> assertTrue(earlier.contains(found.group(1)), module + ": " + found.group()));
             earlier.add(module);
         }
+    }
+
+    @Test
+    void theServedScriptDefinesEveryModule() {
+        CompletableFuture<Response> served = new CompletableFuture<>();
+        new StaticFiles()
+                .handle(Request.of("GET", DashboardScript.PATH, field -> null, new byte[0]))
+                .whenDone((response, failure) -> served.complete(response), Runnable::run);
+        String script = new String(served.join().body(), StandardCharsets.UTF_8);
+        DashboardScript.MODULES.forEach(module -> assertTrue(script.contains("define('./" + module + "'"), module));
     }
 }

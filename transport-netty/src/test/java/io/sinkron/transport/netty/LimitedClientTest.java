@@ -31,6 +31,7 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -214,7 +215,7 @@ class LimitedClientTest {
 
     @Test
     @Tag("slow")
-    void timersAndRefreshesNeedNoFurtherRight() throws Exception {
+    void timersNeedNoFurtherRight() throws Exception {
         AtomicInteger runs = new AtomicInteger();
         try (JobTimer timer = billing.locks()
                 .scheduleUntilDone(
@@ -223,15 +224,6 @@ class LimitedClientTest {
         }
         assertTrue(billing.cluster().findings().stream()
                 .noneMatch(found -> found.toString().contains("no right")));
-
-        AtomicInteger loads = new AtomicInteger();
-        var rates = billing.cache(CacheConfig.builder("billing:rates")
-                .timeToLive(Duration.ofHours(1))
-                .refreshAfter(Duration.ofSeconds(1))
-                .loader(key -> "rate " + loads.incrementAndGet())
-                .build());
-        Node.await(
-                "the entry is refreshed", () -> !rates.get("key").orElseThrow().equals("rate 1"));
     }
 
     @Test
@@ -283,5 +275,40 @@ class LimitedClientTest {
         } finally {
             members.forEach(Sinkron::halt);
         }
+    }
+
+    @Test
+    void aListenerOfTheUnnamedCacheDoesNotSilenceThoseOfItsOwnCaches() throws Exception {
+        AtomicInteger events = new AtomicInteger();
+        try (Subscription unnamed = billing.cache().listen(event -> {});
+                Subscription own = cache(billing, "billing:heard").listen(event -> {
+                    if (event.toString().contains("the key")) {
+                        events.incrementAndGet();
+                    }
+                })) {
+            Node.await("a change is heard", () -> {
+                cache(member, "billing:heard").put("the key", "value");
+                return events.get() > 0;
+            });
+        }
+    }
+
+    @Test
+    void theUnnamedCacheCanBeOpenedByItsConfiguration() {
+        Bytes key = Bytes.utf8("billing:key");
+        billing.cache(CacheConfig.unnamed()).put(key, Bytes.utf8("value"));
+        assertEquals(Optional.of(Bytes.utf8("value")), member.cache().get(key));
+    }
+
+    @Test
+    void aRefreshNeedsNoFurtherRight() throws Exception {
+        AtomicInteger loads = new AtomicInteger();
+        var rates = billing.cache(CacheConfig.builder("billing:rates")
+                .timeToLive(Duration.ofHours(1))
+                .refreshAfter(Duration.ofMillis(100))
+                .loader(key -> "rate " + loads.incrementAndGet())
+                .build());
+        Node.await(
+                "the entry is refreshed", () -> !rates.get("key").orElseThrow().equals("rate 1"));
     }
 }

@@ -8,6 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.sinkron.FindingCode;
 import io.sinkron.lock.JobTimer;
 import io.sinkron.lock.LastTick;
@@ -26,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 /** What a timer of {@code scheduleUntilDone} checks between the grant of its lock and the start of its job. */
 class JobStartTest {
@@ -186,5 +191,41 @@ class JobStartTest {
         start(longest, (due, lock) -> runs.add(Optional.empty()));
         node.pass(500);
         assertEquals(1, runs.size());
+    }
+
+    /** A Spring instance leaves this count when it hands its first attempt over. */
+    @Test
+    void aCountOfZeroCausesNoPause() {
+        missTickAfterDeaths(0);
+        start();
+        node.pass(500);
+        assertEquals(List.of(Optional.of(1)), runs);
+    }
+
+    @Test
+    void aLongPauseIsLoggedOnce() {
+        Logger logger = (Logger) LoggerFactory.getLogger(JobTimer.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        logger.setLevel(Level.WARN);
+        try {
+            missTickAfterDeaths(2);
+            start();
+            node.pass(65_000);
+            assertEquals(1, log.list.size(), log.list::toString);
+        } finally {
+            logger.setLevel(null);
+            logger.detachAppender(log);
+        }
+    }
+
+    @Test
+    void theCountOfALaterTickOrOfALongerNameIsNotThisTicks() {
+        tickIsDueIn(ofMinutes(-1));
+        new AttemptCount(COUNT.name() + "-eu").record(locks, tick.toEpochMilli(), 3);
+        assertEquals(Optional.empty(), count(), "a longer name");
+        COUNT.record(locks, tick.plusSeconds(1).toEpochMilli(), 3);
+        assertEquals(Optional.empty(), count(), "a later tick");
     }
 }
