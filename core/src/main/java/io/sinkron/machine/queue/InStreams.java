@@ -85,6 +85,9 @@ final class InStreams {
     private final NodeId self;
     private final TreeMap<NodeId, InStream> streams = new TreeMap<>();
 
+    /** This turn's replies in streams that were replaced in the same turn: see {@code OrphanedReceives}. */
+    private final List<QueueEffect> lastReplies = new ArrayList<>();
+
     private final long incarnation;
     private boolean isKnown;
     private long epoch;
@@ -136,6 +139,9 @@ final class InStreams {
         }
         if (stream != null) {
             intake.gone.addAll(stream.open.values());
+            if (!stream.toSend.isEmpty()) {
+                flush(from, stream, lastReplies);
+            }
         }
         stream = new InStream(number);
         streams.put(from, stream);
@@ -229,6 +235,10 @@ final class InStreams {
     }
 
     void flush(List<QueueEffect> effects) {
+        if (!lastReplies.isEmpty()) {
+            effects.addAll(lastReplies);
+            lastReplies.clear();
+        }
         streams.forEach((sender, stream) -> {
             if (!stream.toSend.isEmpty()) {
                 flush(sender, stream, effects);

@@ -13,6 +13,7 @@ import io.sinkron.spi.QueueOp;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -173,5 +174,20 @@ class InStreamsTest {
         assertEquals(works.subList(0, 1), view(1));
         assertEquals(List.of(new QueueMessage.NotOwner(1, epoch, true)), replies());
         end(works.get(1));
+    }
+
+    @Test
+    void aReplyLeavesAlthoughItsStreamIsReplacedInTheSameTurn() {
+        NodeId owner = NodeId.of("owner");
+        NodeId caller = NodeId.of("caller");
+        InStreams replaced = new InStreams(QueueBrokerOptions.DEFAULT, owner, 1);
+        replaced.viewActive(new View(1, List.of(new Member(owner, 1, 1, Map.of(), 1))), 0);
+        replaced.accept(caller, new QueueMessage.Requests(1, 1, 1, List.of(), List.of(7L), List.of()), 0);
+        replaced.accept(caller, new QueueMessage.Requests(2, 1, 1, List.of(), List.of(), List.of()), 0);
+        List<QueueEffect> effects = new ArrayList<>();
+        replaced.flush(effects);
+        replaced.flush(effects);
+        QueueMessage.Reply reply = new QueueMessage.Answered(7, new Refusal.Cancelled());
+        assertEquals(List.of(new QueueEffect.Send(caller, new QueueMessage.Replies(1, List.of(reply)))), effects);
     }
 }

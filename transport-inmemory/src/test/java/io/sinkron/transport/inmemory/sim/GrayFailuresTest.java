@@ -20,6 +20,7 @@ import io.sinkron.node.NodeOptions;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.spi.Message;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
+import io.sinkron.transport.inmemory.sim.world.LinkQuality;
 import io.sinkron.transport.inmemory.sim.world.WorldObserver;
 import io.sinkron.wire.Detour;
 import io.sinkron.wire.MessageWire;
@@ -231,6 +232,10 @@ class GrayFailuresTest {
     @Test
     void aDeliveryThatAnExcludedOwnerCouldNotSendIsGivenBackWhenItReturns() {
         start();
+        // Links keep their order, as TCP does. An owner forgets the reply if a new request overtakes the question.
+        LinkQuality ordered = new LinkQuality(MILLI, 0, 0, 0, 0, 0, 0);
+        three.network().quality(ordered);
+        three.machines().forEach(node -> node.rate(1_000));
         var received = three.begin(0, () -> queue(0, 2).receive(1, Duration.ofSeconds(20)));
         pass(1);
         three.run(1, () -> cluster(1).transferLeadership("n2"));
@@ -241,6 +246,7 @@ class GrayFailuresTest {
         pass(3);
         assertFalse(isInView(2) || received.isDone());
         three.heal();
+        three.network().quality(ordered);
         within(5, received::isDone);
         assertEquals(1, three.await(received).size());
     }
