@@ -11,7 +11,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -34,8 +33,8 @@ class ThreadStartsTest {
     private final SystemPlatform platform = new SystemPlatform("test");
     private final BlockingQueue<Integer> ran = new LinkedBlockingQueue<>();
 
-    @BeforeEach
-    void reachLimit() {
+    /** Not a {@code BeforeEach} method, because JUnit starts the thread for its timeout after those. */
+    private void reachLimit() {
         LIMIT.set(true);
         platform.after(Platform.FOREVER, () -> {});
         IS_AT_LIMIT.set(true);
@@ -50,6 +49,7 @@ class ThreadStartsTest {
 
     @Test
     void delayedTasksKeepTheirOrderAndTheirBound() throws InterruptedException {
+        reachLimit();
         Executor roomy = platform.pool("roomy", 1, 10);
         Executor full = platform.pool("full", 1, 1);
         roomy.execute(() -> ran.add(1));
@@ -62,6 +62,7 @@ class ThreadStartsTest {
 
     @Test
     void everyKindOfPoolRunsItsTaskWithoutAFurtherCall() throws InterruptedException {
+        reachLimit();
         platform.pool("queued", 1, 1).execute(() -> ran.add(1));
         new SharedThreads(platform, "direct").fixed("share", 1).execute(() -> ran.add(2));
         platform.callbackPool("callbacks").execute(() -> ran.add(3));
