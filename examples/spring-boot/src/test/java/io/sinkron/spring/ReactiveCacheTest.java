@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.sinkron.Sinkron;
 import io.sinkron.transport.inmemory.TestCluster;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -32,6 +33,7 @@ import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.reactive.TransactionalOperator;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -204,6 +206,40 @@ class ReactiveCacheTest {
         rollBack(putAndLoad().then(here.get("milk", "new")));
         List.of("tea", "rice", "salt").forEach(key -> assertNull(cached(key), key));
         assertEquals("old", cached("milk"));
+    }
+
+    @Test
+    void theRollbackOfAReadOnlyTransactionKeepsItsLoads() {
+        DefaultTransactionDefinition readOnly = new DefaultTransactionDefinition();
+        readOnly.setReadOnly(true);
+        TransactionalOperator.create(TRANSACTIONS, readOnly)
+                .transactional(putAndLoad().then(FAILURE))
+                .onErrorComplete(ArithmeticException.class)
+                .block(PATIENCE);
+        assertNull(cached("tea"));
+        List.of("rice", "salt").forEach(key -> assertEquals("new", cached(key), key));
+    }
+
+    /** Spring returns the database connection only after the transaction has completed. */
+    @Test
+    @Tag("slow")
+    void aTransactionThatTimesOutInAnOutageDoesNotWaitForTheCluster() {
+        try (var app = Apps.start(
+                cluster.addClient("cut"),
+                CachesAroundTransactions.class,
+                Prices.class,
+                TRANSACTIONS,
+                "sinkron.caches.prices.timeout=5m")) {
+            Prices prices = app.getBean(Prices.class);
+            prices.put("tea", "old").block(PATIENCE);
+            cluster.isolate("cut");
+            try {
+                rollBack(prices.evict("tea").timeout(Duration.ofMillis(100), FAILURE.then()));
+            } finally {
+                cluster.heal();
+            }
+            Apps.await("the eviction arrives", () -> cached("tea") == null);
+        }
     }
 
     @Test

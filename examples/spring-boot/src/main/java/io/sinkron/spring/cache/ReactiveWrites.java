@@ -29,7 +29,7 @@ import org.springframework.cache.Cache;
  *
  * <ul>
  * <li>Evictions are repeated, because other callers may have loaded the old data again.
- * <li>A rollback also evicts the keys that were loaded or put.
+ * <li>A rollback also evicts the keys that were put, and those that were loaded unless the transaction is read-only.
  * <li>A committed put stays if its entry still has the value, and is evicted otherwise. It is written again after a
  *     clear. So is a local value, because other instances may have loaded old objects under its token.
  * </ul>
@@ -47,7 +47,8 @@ final class ReactiveWrites implements ReactiveTransaction.Participant {
     private final Map<String, Put> puts = new ConcurrentHashMap<>();
     private final Set<String> evictions = ConcurrentHashMap.newKeySet();
     private final Map<CacheKey, Prepared> prepared = new ConcurrentHashMap<>();
-    private boolean hasUnlistedValues;
+    private boolean hasUnlistedLoads;
+    private boolean hasUnlistedPuts;
     private volatile boolean isCleared;
 
     /** Completes at the first failure of the corrections. */
@@ -64,7 +65,7 @@ final class ReactiveWrites implements ReactiveTransaction.Participant {
         if (hasRoom(loads, key.text())) {
             loads.add(key.text());
         } else {
-            hasUnlistedValues = true;
+            hasUnlistedLoads = true;
         }
     }
 
@@ -73,7 +74,7 @@ final class ReactiveWrites implements ReactiveTransaction.Participant {
             evictions.remove(key.text());
             puts.put(key.text(), new Put(key, type, value));
         } else {
-            hasUnlistedValues = true;
+            hasUnlistedPuts = true;
         }
     }
 
@@ -97,12 +98,14 @@ final class ReactiveWrites implements ReactiveTransaction.Participant {
     }
 
     @Override
-    public synchronized void dropValues() {
-        if (hasUnlistedValues) {
+    public synchronized void dropValues(boolean keepsLoads) {
+        if (hasUnlistedPuts || (hasUnlistedLoads && !keepsLoads)) {
             evict(null);
         }
         puts.keySet().forEach(this::evict);
-        loads.forEach(this::evict);
+        if (!keepsLoads) {
+            loads.forEach(this::evict);
+        }
         loads.clear();
     }
 

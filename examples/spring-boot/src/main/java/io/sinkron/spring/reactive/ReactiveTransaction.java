@@ -1,6 +1,7 @@
 package io.sinkron.spring.reactive;
 
 import io.sinkron.spring.support.LostLocks;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +10,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
+import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /**
@@ -17,6 +19,10 @@ import reactor.util.context.ContextView;
  */
 @NullMarked
 public final class ReactiveTransaction {
+    /** How long the end waits for the caches if a write has failed or is still open. */
+    private static final Duration OUTAGE_WAIT = Duration.ofMillis(500);
+
+    private final boolean isReadOnly;
     private final Scope scope = Scope.of(Scope.newId());
     private final Map<HeldLock, Hold> kept = new LinkedHashMap<>();
     private final Map<Object, Participant> participants = new LinkedHashMap<>();
@@ -30,8 +36,12 @@ public final class ReactiveTransaction {
 
     /** A cache that the transaction has written. Its futures never fail. */
     public interface Participant {
-        /** Notes that the values so far must be evicted, because some of the transaction's work is undone. */
-        void dropValues();
+        /**
+         * Notes that the values so far must be evicted, because some of the transaction's work is undone.
+         *
+         * @param keepsLoads whether the transaction is read-only, so that it has loaded only committed data
+         */
+        void dropValues(boolean keepsLoads);
 
         /**
          * Finds out which keys others have changed. All participants do this before any of them ends, so that none takes
@@ -45,7 +55,9 @@ public final class ReactiveTransaction {
         CompletableFuture<?> end();
     }
 
-    ReactiveTransaction() {}
+    ReactiveTransaction(boolean isReadOnly) {
+        this.isReadOnly = isReadOnly;
+    }
 
     Scope scope() {
         return scope;
@@ -67,15 +79,15 @@ public final class ReactiveTransaction {
     @SuppressWarnings("unchecked") // each cache has one class of participants
     public synchronized <P extends Participant> void note(
             Object cache, Supplier<P> first, CompletableFuture<?> write, Consumer<P> change) {
-        CompletableFuture<?> ended = write.handle((done, failure) -> true);
+
         if (!hasEnded) {
-            writes = CompletableFuture.allOf(writes, ended);
+            writes = CompletableFuture.allOf(writes, write);
             change.accept((P) participants.computeIfAbsent(cache, absent -> first.get()));
         } else if (isRolledBack) {
             P late = first.get();
             change.accept(late);
-            late.dropValues();
-            var unused = correct(ended, List.of(late));
+            late.dropValues(isReadOnly);
+            var unused = correct(write, List.of(late));
         }
     }
 
@@ -84,11 +96,11 @@ public final class ReactiveTransaction {
     }
 
     synchronized void dropValues() {
-        participants.values().forEach(Participant::dropValues);
+        participants.values().forEach(cache -> cache.dropValues(isReadOnly));
     }
 
     /** Refuses a commit that may write if one of the locks is lost. */
-    synchronized void beforeCommit(boolean isReadOnly) {
+    synchronized void beforeCommit() {
         commitNanos = System.nanoTime();
         if (!isReadOnly) {
             kept.keySet().forEach(lock -> LostLocks.check(lock.handle()));
@@ -96,7 +108,10 @@ public final class ReactiveTransaction {
         }
     }
 
-    /** The result completes when the caches are correct, and the locks that have no other user are released. */
+    /**
+     * The result completes when the caches are correct, and the locks that have no other user are released. The
+     * transaction keeps its database connection until then, so in an outage that work continues in the background.
+     */
     synchronized CompletableFuture<Void> end(boolean hasCommitted) {
         hasEnded = true;
         isRolledBack = !hasCommitted;
@@ -107,13 +122,20 @@ public final class ReactiveTransaction {
         List<Hold> locks = List.copyOf(kept.values());
         participants.clear();
         kept.clear();
-        return correct(writes, caches)
+        boolean areWritten = writes.isDone() && !writes.isCompletedExceptionally();
+        CompletableFuture<Void> ended = correct(writes, caches)
                 .handle((done, failure) -> locks)
                 .thenCompose(held -> Hold.await(all(held, Hold::leave)).toFuture());
+        return areWritten
+                ? ended
+                : Mono.fromFuture(ended, true)
+                        .timeout(OUTAGE_WAIT, Mono.empty())
+                        .toFuture();
     }
 
     private CompletableFuture<Void> correct(CompletableFuture<?> written, List<Participant> caches) {
-        return written.thenCompose(done -> all(caches, cache -> cache.prepare(commitNanos)))
+        return written.handle((done, failure) -> true)
+                .thenCompose(done -> all(caches, cache -> cache.prepare(commitNanos)))
                 .thenCompose(prepared -> all(caches, Participant::end));
     }
 
