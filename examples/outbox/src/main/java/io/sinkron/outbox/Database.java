@@ -35,9 +35,9 @@ record Database(DataSource source, int timeoutSeconds) {
 
     <T> List<T> query(Function<Dialect, String> sql, RowMapper<T> mapper, Object... arguments) throws SQLException {
         return borrow((connection, dialect) -> {
-            try (PreparedStatement statement = connection.prepareStatement(sql.apply(dialect))) {
-                bind(statement, dialect, arguments);
-                try (ResultSet rows = statement.executeQuery()) {
+            try (PreparedStatement statement = connection.prepareStatement(dialect.prelude() + sql.apply(dialect))) {
+                execute(statement, dialect, arguments);
+                try (ResultSet rows = statement.getResultSet()) {
                     List<T> results = new ArrayList<>();
                     while (rows.next()) {
                         results.add(mapper.map(rows));
@@ -50,9 +50,9 @@ record Database(DataSource source, int timeoutSeconds) {
 
     int update(Function<Dialect, String> sql, Object... arguments) throws SQLException {
         return borrow((connection, dialect) -> {
-            try (PreparedStatement statement = connection.prepareStatement(sql.apply(dialect))) {
-                bind(statement, dialect, arguments);
-                return statement.executeUpdate();
+            try (PreparedStatement statement = connection.prepareStatement(dialect.prelude() + sql.apply(dialect))) {
+                execute(statement, dialect, arguments);
+                return statement.getUpdateCount();
             }
         });
     }
@@ -68,6 +68,14 @@ record Database(DataSource source, int timeoutSeconds) {
                 return rows;
             }
         });
+    }
+
+    private void execute(PreparedStatement statement, Dialect dialect, Object[] arguments) throws SQLException {
+        bind(statement, dialect, arguments);
+        statement.execute();
+        if (!dialect.prelude().isEmpty()) {
+            statement.getMoreResults();
+        }
     }
 
     private void bind(PreparedStatement statement, Dialect dialect, Object[] arguments) throws SQLException {
