@@ -120,6 +120,21 @@ class GrayFailuresTest {
     }
 
     @Test
+    @Tag("slow")
+    void aSlowLeaderThatCanServeStaysIfAnElectionWouldWaitForSlowDisks() {
+        start();
+        three.machines().forEach(member -> member.disk().slowSyncs(1_100 * MILLI));
+        for (int second = 0; second < 25; second++) {
+            if (second == 8) {
+                IntStream.range(0, 3).forEach(node -> slow(node, 95));
+            }
+            var unused = three.begin(0, () -> queue(0, 0).send("one"));
+            pass(1);
+        }
+        assertEquals(before.term(), status().term());
+    }
+
+    @Test
     void aLeaderThatStopsPrefersAQuickSuccessor() {
         start();
         slow(1, 200);
