@@ -44,7 +44,6 @@ class CombinedQueuesTest {
     void theChecksFindTheFaultsOfLevelThree() {
         Set<Rule> unbroken = EnumSet.of(
                 Rule.EVERYTHING_DRAINS,
-                Rule.READY_MESSAGES_BEGIN,
                 Rule.OLD_VERSIONS_ARE_REPLACED,
                 Rule.GROUPS_KEEP_THEIR_ORDER,
                 Rule.DEAD_LETTER_QUEUES_EXIST);
@@ -55,6 +54,18 @@ class CombinedQueuesTest {
             }
         }
         assertEquals(Set.of(), unbroken);
+    }
+
+    @Test
+    @Tag("slow")
+    void theChecksFindThatPostponedMessagesStarveOthersAtLevelThree() {
+        long starving = LongStream.rangeClosed(1, 40)
+                .filter(seed -> CombinedRun.breachesBehindThrottled(seed, FeatureLevel.V3)
+                        .containsKey(Rule.READY_MESSAGES_BEGIN))
+                .findFirst()
+                .orElseThrow();
+        System.out.println("seed " + starving + " starves at level 3");
+        assertEquals(Map.of(), CombinedRun.breachesBehindThrottled(starving, FeatureLevel.HIGHEST));
     }
 
     @Test

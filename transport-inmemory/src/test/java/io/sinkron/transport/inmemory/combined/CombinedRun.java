@@ -70,6 +70,20 @@ final class CombinedRun {
         }
     }
 
+    /** Checks only the progress of a message behind a throttled tenant's backlog, which few seeds build up. */
+    static Map<Rule, String> breachesBehindThrottled(long seed, int level) {
+        try (SimulatedNodes cluster = new SimulatedNodes(1, seed, options -> options.withLevel(level))) {
+            Shop shop = new Shop(cluster, new Draws(seed), new Coverage(), cluster.addClient(), false);
+            CombinedRun run = new CombinedRun(shop);
+            shop.isThrottling = true;
+            run.operator.createQueues();
+            Shop.WORK_QUEUES.forEach(run.senders::sendBehindThrottled);
+            Shop.WORK_QUEUES.forEach(run.workers::subscribe);
+            run.checkProgress();
+            return shop.breaches;
+        }
+    }
+
     private void work() {
         operator.createQueues();
         shop.isOutage = draws.chance(0.5);

@@ -63,6 +63,14 @@ final class Senders {
         send(jobs, queue -> queue.sendAll(jobs.stream().map(job -> job.message).toList()));
     }
 
+    /** Sends more messages of a throttled tenant than a consumer can postpone at a time, and one of another tenant. */
+    void sendBehindThrottled(String name) {
+        for (int left = 30; left >= 0; left--) {
+            Job job = add(name, Message.of(Integer.toString(shop.jobs.size())), false, left > 0);
+            send(List.of(job), queue -> List.of(queue.send(job.message)));
+        }
+    }
+
     void sendLatest() {
         Message<String> version = Message.of(nextValue()).group(draws.key()).delay(draws.millis(0, 0, 300));
         sendLatest(add(shop.anyWorkQueue(), version, true, draws.chance(0.4)));
