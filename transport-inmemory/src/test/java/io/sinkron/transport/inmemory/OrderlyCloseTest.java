@@ -12,6 +12,7 @@ import io.sinkron.NodeTuning;
 import io.sinkron.Sinkron;
 import io.sinkron.SinkronException;
 import io.sinkron.UnavailableException;
+import io.sinkron.cache.CacheClosedException;
 import io.sinkron.cache.Durability;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.lock.LockHandle;
@@ -120,6 +121,7 @@ class OrderlyCloseTest {
         private final Queue<String> failures;
         private final AtomicInteger done = new AtomicInteger();
         private volatile boolean isStopped;
+        private volatile Sinkron shutDown;
 
         Client(int at, Queue<String> failures) {
             this.at = at;
@@ -138,6 +140,11 @@ class OrderlyCloseTest {
                         failures.add(NAMES.get(at) + ": " + refused);
                     }
                     Thread.onSpinWait();
+                } catch (CacheClosedException refused) {
+                    // A node's shutdown closes its caches before it refuses the other calls.
+                    if (!node.equals(shutDown)) {
+                        failures.add(NAMES.get(at) + ": " + refused);
+                    }
                 } catch (RuntimeException failure) {
                     failures.add(NAMES.get(at) + ": " + failure);
                 }
@@ -172,6 +179,7 @@ class OrderlyCloseTest {
         try {
             for (int i = 0; i < NAMES.size(); i++) {
                 awaitCalls(clients);
+                clients.get(i).shutDown = nodes.get(i);
                 assertTrue(nodes.get(i).shutdown(Duration.ofSeconds(20)).isClean());
                 awaitReady(start(i));
             }
