@@ -67,6 +67,10 @@ final class DiskWatch {
         return millis >= LONG_MILLIS || slowWrites == SLOW_WRITES ? millis : 0;
     }
 
+    boolean wasLastWriteSlow() {
+        return slowWrites > 0;
+    }
+
     /** Whether only a write could show that the disk is well again, and none has come for a while. */
     boolean needsWrite(long now) {
         return !isBusy() && slowMillis(now) > 0 && now - sinceNanos >= PROBE_NANOS;
