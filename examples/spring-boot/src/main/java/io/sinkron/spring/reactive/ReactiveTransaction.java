@@ -110,7 +110,8 @@ public final class ReactiveTransaction {
 
     /**
      * The result completes when the caches are correct, and the locks that have no other user are released. The
-     * transaction keeps its database connection until then, so in an outage that work continues in the background.
+     * transaction keeps its database connection until then, so that work continues in the background if a write
+     * suggests an outage. An outage that begins after the last write costs one timeout of the cache.
      */
     synchronized CompletableFuture<Void> end(boolean hasCommitted) {
         hasEnded = true;
