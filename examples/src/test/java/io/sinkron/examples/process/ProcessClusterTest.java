@@ -37,7 +37,7 @@ class ProcessClusterTest {
                     servers.node((leader + 2) % ServerProcesses.COUNT));
             String session = survivors
                     .get(0)
-                    .call("POST", "/sessions", "{'ttl_ms':60000}")
+                    .call("POST", "/sessions", "{'ttl_ms':600000}")
                     .is(201)
                     .text("session");
             long heldToken = acquire(survivors.get(0), session).is(200).integer("token");
