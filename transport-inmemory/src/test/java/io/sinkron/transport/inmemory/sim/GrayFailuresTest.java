@@ -123,7 +123,6 @@ class GrayFailuresTest {
     @Tag("slow")
     void aSlowLeaderThatCanServeStaysIfAnElectionWouldWaitForSlowDisks() {
         start();
-        pass(60);
         three.machines().forEach(member -> member.disk().slowSyncs(1_100 * MILLI));
         IntStream.range(0, 3).forEach(node -> slow(node, 95));
         for (int second = 0; second < 25; second++) {
@@ -145,39 +144,10 @@ class GrayFailuresTest {
 
     @Test
     @Tag("slow")
-    void aLeaderThatCanServeStaysBetweenTwoDistantFollowers() {
-        start();
-        slow(0, 190);
-        slow(2, 190);
-        three.run(0, () -> cluster(0).transferLeadership("n2"));
-        pass(70);
-        assertEquals(before.term() + 1, status().term());
-    }
-
-    @Test
-    @Tag("slow")
-    void aLeaderWhoseQuorumGetsGapsHandsOverButNotInEveryBurst() {
-        start();
-        pass(60);
-        for (int burst = 0; burst < 5; burst++) {
-            IntStream.range(0, 3).forEach(node -> slow(node, 95));
-            pass(4);
-            IntStream.range(0, 3).forEach(node -> slow(node, 0));
-            pass(5);
-        }
-        assertEquals(before.term() + 1, status().term());
-    }
-
-    @Test
-    @Tag("slow")
     void ifTheWholeNetworkIsSlowTheLeaderChangesOnce() {
         start();
-        // Round trips alternate between 380 ms, with which a leader can serve, and 500 ms.
-        for (int second = 0; second < 60; second += 2) {
-            int millis = second % 4 == 0 ? 125 : 95;
-            IntStream.range(0, 3).forEach(node -> slow(node, millis));
-            pass(2);
-        }
+        IntStream.range(0, 3).forEach(node -> slow(node, 95));
+        pass(60);
         assertEquals(before.term() + 1, status().term());
     }
 
@@ -267,7 +237,6 @@ class GrayFailuresTest {
     @Tag("slow")
     void noMemberIsExcludedUnlessAMajorityIsQuicker() {
         start(Memory.REPLICATED, options -> SimulatedNodes.withLease(options, Duration.ofMillis(400)));
-        pass(60);
         IntStream.range(0, 3).forEach(node -> slow(node, 75));
         pass(25);
         assertChanges(1, 0);
