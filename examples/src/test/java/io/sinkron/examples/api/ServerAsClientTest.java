@@ -91,6 +91,16 @@ class ServerAsClientTest {
         assertEquals(Optional.empty(), products.get("coffee"));
     }
 
+    private void job(String name) {
+        String path = "/jobs/" + name;
+        assertTrue(ok("POST", path + "/pause").body().path("paused").asBoolean());
+        assertEquals(name, ok("GET", "/jobs").body().at("/jobs/0/name").asText());
+        ok("POST", path + "/resume");
+        ok("POST", path + "/run");
+        assertTrue(ok("GET", path).body().has("run_requested_at_ms"));
+        ok("DELETE", path);
+    }
+
     private int clients() {
         return ok("GET", "/cluster").body().findValues("clients").stream()
                 .mapToInt(JsonNode::asInt)
@@ -121,6 +131,7 @@ class ServerAsClientTest {
                                     .at("/state/by_kind/ticks")
                                     .asLong()
                             > 0);
+            job("billing");
             assertTrue(ok("DELETE", "/ticks/billing").body().path("deleted").asBoolean());
             queues();
             cache();
