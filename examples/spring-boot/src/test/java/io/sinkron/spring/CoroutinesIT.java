@@ -39,6 +39,7 @@ class CoroutinesIT {
                     cancelled job: held
                     forced release: free
                     late cancel: held
+                    cancel before a statement: 100
                     cancelled wait: never ran
                     detached coroutine: outlives the lock
                     completed calls: [free]

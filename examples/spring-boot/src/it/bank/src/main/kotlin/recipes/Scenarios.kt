@@ -4,6 +4,7 @@ import io.r2dbc.spi.ConnectionFactories
 import io.sinkron.Sinkron
 import io.sinkron.lock.LockTimeoutException
 import io.sinkron.spring.*
+import java.util.concurrent.CountDownLatch
 import kotlinx.coroutines.*
 import kotlinx.coroutines.flow.*
 import kotlinx.coroutines.reactor.*
@@ -24,6 +25,7 @@ import org.springframework.scheduling.annotation.Scheduled
 import org.springframework.transaction.annotation.EnableTransactionManagement
 import org.springframework.transaction.annotation.Transactional
 import reactor.core.publisher.Flux
+import reactor.core.publisher.Mono
 
 private typealias Work = suspend () -> Unit
 
@@ -62,6 +64,7 @@ open class Advised {
     @WithLock("#p0", maxWait = "60s") open suspend fun locked(name: String, work: Work) = work()
     @WithLock("#p0", maxWait = "0") open suspend fun ifFree(name: String) = yield()
     @WithLock("a") @Transactional("reactive") open suspend fun inBoth(work: Work) = work()
+    @WithLock("a") @Transactional("reactive") open fun monoInBoth(work: Mono<Void>) = work
     @WithLock("a") open fun <T> lockedFlow(values: Flow<T>) = values
     @WithLock("a") @Transactional("reactive") open fun <T> flowInBoth(values: Flow<T>) = values
     @Transactional("reactive") open suspend fun inTransaction(work: Work) = work()
@@ -94,6 +97,7 @@ private class Scenarios(private val app: ApplicationContext) {
 
         show("forced release") { duringCleanUp({ bean.locked("a", it) }) { locks.forceRelease("a"); state() } }
         show("late cancel") { lateCancel() }
+        show("cancel before a statement") { cancelBeforeStatement() }
         show("cancelled wait") { cancelledWait() }
         show("detached coroutine") { detachedCoroutine() }
         show("completed calls") { List(30) { state() }.toSet() }
@@ -178,6 +182,25 @@ private class Scenarios(private val app: ApplicationContext) {
             }
         }
         return duringCleanUp({ bean.locked("a") { bean.flowInTransaction(blocking(it)).collect() } }) { state() }
+    }
+
+    /** Another thread cancels while the connection's event loop is preparing the next statement. */
+    private suspend fun cancelBeforeStatement(): Long? {
+        val (prepares, isCancelled) = List(2) { CountDownLatch(1) }
+        val update = r2dbc.sql("UPDATE account SET cents = $1").bind(0, 0L).filter { statement, next ->
+            prepares.countDown()
+            isCancelled.await()
+            // A statement that has passed the driver's last check for a cancel is sent in any case.
+            Mono.fromFuture(Flux.from(next.execute(statement)).flatMap { it.rowsUpdated }.then().toFuture(), true)
+                .then(Mono.empty())
+        }
+        val call = bean.monoInBoth(r2dbc.sql("SELECT pg_sleep(0.1)").then().then(update.then())).subscribe()
+        prepares.await()
+        call.dispose()
+        isCancelled.countDown()
+        bean.locked("a") {}
+        until { connections("application_name = 'r2dbc-postgresql'") == 0 }
+        return balance()
     }
 
     private suspend fun CoroutineScope.cancelledWait(): String {

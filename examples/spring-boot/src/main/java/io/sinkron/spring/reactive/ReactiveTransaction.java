@@ -31,6 +31,7 @@ public final class ReactiveTransaction {
     private CompletableFuture<?> writes = CompletableFuture.completedFuture(null);
 
     private volatile long commitNanos = System.nanoTime();
+    private boolean hasReachedCommit;
     private boolean hasEnded;
     private boolean isRolledBack;
 
@@ -99,8 +100,14 @@ public final class ReactiveTransaction {
         participants.values().forEach(cache -> cache.dropValues(isReadOnly));
     }
 
+    /** Whether this transaction, which is about to end, may have been stopped while it was writing under a lock. */
+    synchronized boolean rollsBackUnderLock() {
+        return !hasReachedCommit && !isReadOnly && !kept.isEmpty();
+    }
+
     /** Refuses a commit that may write if one of the locks is lost. */
     synchronized void beforeCommit() {
+        hasReachedCommit = true;
         commitNanos = System.nanoTime();
         if (!isReadOnly) {
             kept.keySet().forEach(lock -> LostLocks.check(lock.handle()));
