@@ -1,5 +1,6 @@
 package io.sinkron.machine.raft;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.machine.raft.RaftMessage.VoteRequest;
@@ -29,6 +30,18 @@ class ElectionBackoffTest {
         for (long least : new long[] {500, 1_000, 2_000, 4_000, 4_000}) {
             failElection();
             assertWaits(least, 2 * least);
+        }
+    }
+
+    @Test
+    void aSplitVoteThatIsAnsweredInTimeCausesNoBackoff() {
+        s.isolate(3);
+        for (int round = 0; round < 3; round++) {
+            long term = s.raft(1).term();
+            s.campaign(1).campaign(2).stabilise();
+            assertEquals(term + 1, s.raft(1).term());
+            assertEquals(Optional.empty(), s.raft(1).leader());
+            assertWaits(500, 999);
         }
     }
 
