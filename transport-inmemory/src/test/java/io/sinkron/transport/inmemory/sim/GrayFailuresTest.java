@@ -21,6 +21,7 @@ import io.sinkron.queue.MessageQueue;
 import io.sinkron.spi.Message;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import io.sinkron.transport.inmemory.sim.world.LinkQuality;
+import io.sinkron.transport.inmemory.sim.world.SimulatedHost;
 import io.sinkron.transport.inmemory.sim.world.WorldObserver;
 import io.sinkron.wire.Detour;
 import io.sinkron.wire.MessageWire;
@@ -87,6 +88,35 @@ class GrayFailuresTest {
         assertTrue(held.isValid());
         assertEquals(List.of("n1"), named(FindingCode.MEMBER_SLOW));
         assertChanges(1, 0);
+    }
+
+    @Test
+    void aBusyLeaderWithUnevenRoundTripsStays() {
+        start();
+        for (int burst = 0; burst < 12; burst++) {
+            slow(0, 200);
+            beBusy(5);
+            slow(0, 0);
+            beBusy(5);
+        }
+        pass(10);
+        assertChanges(0, 0);
+    }
+
+    @Test
+    void aBusyLeaderWhoseRoundTripsAreAllLateHandsOver() {
+        start();
+        slow(0, 250);
+        beBusy(55);
+        assertEquals(before.term() + 1, status().term());
+    }
+
+    /** Lets the first member's turns take long, for so many tenths of a second. */
+    private void beBusy(int tenths) {
+        for (int i = 0; i < tenths; i++) {
+            three.machine(0).pauseWithin(60 * MILLI, 0, true, SimulatedHost.Stopped.LOOP);
+            three.pass(Duration.ofMillis(100));
+        }
     }
 
     @Test
