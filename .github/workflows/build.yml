@@ -13,7 +13,7 @@ jobs:
   # for each part of the third.
   verify:
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ matrix.part && 360 || 60 }}
+    timeout-minutes: ${{ matrix.part && 360 || 90 }}
     strategy:
       fail-fast: false
       matrix:

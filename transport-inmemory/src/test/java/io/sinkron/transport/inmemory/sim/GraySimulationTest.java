@@ -12,6 +12,8 @@ import io.sinkron.transport.inmemory.sim.world.NodeQuality;
 import io.sinkron.transport.inmemory.sim.world.StoreQuality;
 import java.time.Duration;
 import java.util.Map;
+import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -53,10 +55,8 @@ class GraySimulationTest {
         Faults faults =
                 new Faults(REPEATING, DiskQuality.PERFECT, NodeQuality.PERFECT, StoreQuality.PERFECT, means, false);
         Marks marks = new Marks();
-        for (int i = 0; i < Effort.scale(2) || Stream.of(situations).anyMatch(each -> marks.count(each) == 0); i++) {
-            assertTrue(i < Effort.scale(2) + MOST_SEEDS, () -> "only these were reached: " + marks.counts());
-            long seed = Effort.firstSeed() + i;
-            marks.addAll(Simulation.builder()
+        LongConsumer check = seed -> {
+            SimulationReport report = Simulation.builder()
                     .seed(seed)
                     .nodes(seed % 4 == 0 ? 5 : 3)
                     .duration(Duration.ofSeconds(40))
@@ -65,8 +65,16 @@ class GraySimulationTest {
                             "mvn -B -pl transport-inmemory -am test -Dtest=GraySimulationTest -Dsinkron.first.seed="
                                     + seed)
                     .build()
-                    .run()
-                    .marks());
+                    .run();
+            synchronized (marks) {
+                marks.addAll(report.marks());
+            }
+        };
+        long end = Effort.firstSeed() + Effort.scale(2);
+        SeedSweep.run(LongStream.range(Effort.firstSeed(), end), check);
+        for (long seed = end; Stream.of(situations).anyMatch(each -> marks.count(each) == 0); seed++) {
+            assertTrue(seed < end + MOST_SEEDS, () -> "only these were reached: " + marks.counts());
+            check.accept(seed);
         }
     }
 }

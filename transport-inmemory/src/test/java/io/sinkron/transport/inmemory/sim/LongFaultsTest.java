@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -86,7 +87,7 @@ class LongFaultsTest {
     @EnumSource(FaultKind.class)
     void everyKindOfFault(FaultKind kind) {
         long first = Effort.firstSeed() + kind.label().length();
-        for (long seed = first; seed < first + Effort.scale(1); seed++) {
+        SeedSweep.run(LongStream.range(first, first + Effort.scale(1)), seed -> {
             int node = kind == FaultKind.RESET ? PlannedFault.FIRST_CLIENT : 1 + (int) (seed % 3);
             PlannedFault fault = new PlannedFault(kind, node, BEGINS_MILLIS, LASTS_MILLIS, (int) (seed % 1_000));
             try {
@@ -94,7 +95,7 @@ class LongFaultsTest {
             } catch (Violation | AssertionError failed) {
                 throw new AssertionError("seed " + seed + ", " + fault + ": " + failed.getMessage(), failed);
             }
-        }
+        });
     }
 
     private static void run(long seed, List<PlannedFault> planned, BiConsumer<SeededCluster, SimulatedNode> trouble) {

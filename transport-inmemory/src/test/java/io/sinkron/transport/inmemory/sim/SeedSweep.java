@@ -13,7 +13,7 @@ public final class SeedSweep {
     private SeedSweep() {}
 
     /**
-     * Runs every seed. Call it directly from the test method, whose name goes into the replay commands.
+     * Runs every seed. Call it on the thread of the test method, whose name goes into the replay commands.
      *
      * @throws AssertionError with the replay command of each failed seed, and their failures as suppressed exceptions
      */
@@ -35,7 +35,8 @@ public final class SeedSweep {
             return;
         }
         String test = StackWalker.getInstance()
-                .walk(frames -> frames.skip(1).findFirst())
+                .walk(frames -> frames.takeWhile(frame -> frame.getClassName().startsWith("io.sinkron."))
+                        .reduce((callee, caller) -> caller))
                 .map(caller -> caller.getClassName().replaceAll(".*\\.", "") + "#" + caller.getMethodName())
                 .orElseThrow();
         StringBuilder report = new StringBuilder("These seeds failed: " + failures.keySet());
