@@ -92,4 +92,21 @@
     <Method name="callbackPool"/>
     <Bug pattern="NP_NONNULL_PARAM_VIOLATION"/>
   </Match>
+  <!-- Each node has a platform of its own, beside the shared one. -->
+  <Match>
+    <Class name="io.sinkron.runtime.SystemPlatform"/>
+    <Bug pattern="SING_SINGLETON_HAS_NONPRIVATE_CONSTRUCTOR"/>
+  </Match>
+  <!-- Only the thread that writes this field reads it without the lock. -->
+  <Match>
+    <Class name="io.sinkron.service.lock.TickAttempts"/>
+    <Field name="asking"/>
+    <Bug pattern="IS2_INCONSISTENT_SYNC"/>
+  </Match>
+  <!-- Only the relay's thread uses these. -->
+  <Match>
+    <Class name="io.sinkron.outbox.Forwarder"/>
+    <Field name="~pass|hasLeftRows"/>
+    <Bug pattern="AT_NONATOMIC_OPERATIONS_ON_SHARED_VARIABLE,AT_STALE_THREAD_WRITE_OF_PRIMITIVE"/>
+  </Match>
 </FindBugsFilter>
