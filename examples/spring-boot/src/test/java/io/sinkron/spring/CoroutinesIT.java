@@ -40,6 +40,8 @@ class CoroutinesIT {
                     forced release: free
                     late cancel: held
                     cancel before a statement: 100
+                    shielded from a cancel: 0
+                    cancel in a new transaction: 100
                     cancelled wait: never ran
                     detached coroutine: outlives the lock
                     completed calls: [free]

@@ -23,6 +23,7 @@ import org.springframework.r2dbc.connection.R2dbcTransactionManager
 import org.springframework.r2dbc.core.DatabaseClient
 import org.springframework.scheduling.annotation.Scheduled
 import org.springframework.transaction.annotation.EnableTransactionManagement
+import org.springframework.transaction.annotation.Propagation
 import org.springframework.transaction.annotation.Transactional
 import reactor.core.publisher.Flux
 import reactor.core.publisher.Mono
@@ -69,6 +70,7 @@ open class Advised {
     @WithLock("a") @Transactional("reactive") open fun <T> flowInBoth(values: Flow<T>) = values
     @Transactional("reactive") open suspend fun inTransaction(work: Work) = work()
     @Transactional("reactive") open fun <T> flowInTransaction(values: Flow<T>) = values
+    @Transactional("reactive", propagation = Propagation.REQUIRES_NEW) open fun monoInNewTransaction(work: Mono<Void>) = work
     @Transactional open fun inJdbcTransaction(work: Runnable) = work.run()
     @RunOnce("a") @Scheduled(fixedRate = 1) open suspend fun job() = jobsWork()
     @Cacheable("prices", key = "'plain'") open suspend fun price(stored: String) = stored
@@ -98,6 +100,17 @@ private class Scenarios(private val app: ApplicationContext) {
         show("forced release") { duringCleanUp({ bean.locked("a", it) }) { locks.forceRelease("a"); state() } }
         show("late cancel") { lateCancel() }
         show("cancel before a statement") { cancelBeforeStatement() }
+        show("shielded from a cancel") {
+            val (began, mayEnd) = List(2) { Job() }
+            val elsewhere = mono { began.complete(); mayEnd.join() }
+            val call = bean.monoInBoth(elsewhere.then(r2dbc.sql("UPDATE account SET cents = 0").then())).cache().subscribe()
+            began.join()
+            call.dispose()
+            mayEnd.complete()
+            bean.locked("a") {}
+            balance()
+        }
+        show("cancel in a new transaction") { cancelInNewTransaction() }
         show("cancelled wait") { cancelledWait() }
         show("detached coroutine") { detachedCoroutine() }
         show("completed calls") { List(30) { state() }.toSet() }
@@ -200,6 +213,19 @@ private class Scenarios(private val app: ApplicationContext) {
         isCancelled.countDown()
         bean.locked("a") {}
         until { connections("application_name = 'r2dbc-postgresql'") == 0 }
+        return balance()
+    }
+
+    /** The outer transaction must roll back and free its lock although the inner one's statement is still waiting. */
+    private suspend fun cancelInNewTransaction(): Long? {
+        jdbc.dataSource!!.connection.use { other ->
+            other.createStatement().execute("SELECT pg_advisory_lock(1)")
+            val inner = bean.monoInNewTransaction(r2dbc.sql("SELECT pg_advisory_xact_lock(1)").then())
+            val call = bean.monoInBoth(r2dbc.sql("UPDATE account SET cents = 0").then().then(inner)).subscribe()
+            until { connections("wait_event_type = 'Lock'") == 1 }
+            call.dispose()
+            bean.locked("a") {}
+        }
         return balance()
     }
 
