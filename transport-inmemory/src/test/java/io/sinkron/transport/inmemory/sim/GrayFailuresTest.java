@@ -2,6 +2,7 @@ package io.sinkron.transport.inmemory.sim;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
@@ -109,6 +110,30 @@ class GrayFailuresTest {
         slow(0, 250);
         beBusy(55);
         assertEquals(before.term() + 1, status().term());
+    }
+
+    @Test
+    void aLeaderStaysIfItsFollowersAreSlowOneAfterTheOther() {
+        start();
+        slow(1, 400);
+        pass(3);
+        slow(1, 0);
+        pass(1);
+        slow(2, 250);
+        pass(8);
+        assertEquals(before.term(), status().term());
+    }
+
+    @Test
+    void aSpikeOnAnotherLinkDoesNotMakeTheSlowMemberLeader() {
+        start();
+        slow(2, 200);
+        pass(4);
+        slow(1, 220);
+        pass(3);
+        slow(1, 0);
+        pass(5);
+        assertNotEquals(id(2), status().leader().orElseThrow());
     }
 
     /** Lets the first member's turns take long, for so many tenths of a second. */
