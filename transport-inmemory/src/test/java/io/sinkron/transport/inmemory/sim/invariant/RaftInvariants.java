@@ -118,7 +118,9 @@ public final class RaftInvariants implements WorldObserver {
     /** Whether no change of the membership is in progress and every voter has its present disk. */
     public boolean hasReplacedLostDisks() {
         Configuration inForce = inForce();
-        return inForce.isSettled()
+        // Without a leader, that may be the list of founders at an empty disk, which any disk satisfies.
+        return !hasLostAMajority()
+                && inForce.isSettled()
                 && inForce.voters().stream()
                         .allMatch(voter -> voter.hasDisk(
                                 shadows.get(voter.id()).durable.hardState().identity()));
