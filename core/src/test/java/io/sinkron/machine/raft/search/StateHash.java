@@ -53,6 +53,7 @@ final class StateHash {
             "LeanEntries.lingerDeadline",
             "Leadership.slowSince",
             "Leadership.earlierQuorumEnd",
+            "Progress.answeredAt",
             "Progress.departingSince",
             "Progress.movedAt");
     private static final Set<String> WRITES = Set.of(

@@ -262,6 +262,20 @@ class GrayFailuresTest {
         within(20, () -> isInView(2));
     }
 
+    @Test
+    void aMemberWithALongLeaseGetsASnapshotAlthoughItsRoundTripsOutlastTheElectionTimeout() {
+        start(
+                Memory.REPLICATED,
+                options -> SimulatedNodes.withLease(SimulatedNodes.withShortLog(options), Duration.ofSeconds(3)));
+        three.machine(2).crash(false);
+        pass(6);
+        work(0, 1, 0, 1, 0, 1);
+        pass(2);
+        slow(2, 600);
+        three.machine(2).start();
+        within(30, () -> isInView(2));
+    }
+
     @ParameterizedTest
     @EnumSource(Memory.class)
     void aMemberThatCannotHoldALeaseIsExcludedOnceUntilItRecovers(Memory memory) {
