@@ -19,7 +19,13 @@ final class MemoryBatches {
     private final OpenBatch reads = new OpenBatch();
     private final OpenBatch writes = new OpenBatch();
     private final List<Batch> full = new ArrayList<>();
+    private final long maxBytes;
     private boolean isRefusing;
+
+    /** @param windowBytes the cache's share of the leader's uncommitted bytes; a larger batch would displace others */
+    MemoryBatches(long windowBytes) {
+        this.maxBytes = Math.min(MAX_BYTES, windowBytes);
+    }
 
     /** A batch to perform, with the numbers that the cache has given its operations. */
     record Batch(long[] numbers, List<MemoryOp> operations) {}
@@ -54,7 +60,7 @@ final class MemoryBatches {
         if (op instanceof MemoryOp.PutIfNewer put) {
             size += put.value().value().size();
         }
-        if (gathered.operations.size() >= MAX_OPERATIONS || gathered.bytes + size > MAX_BYTES) {
+        if (gathered.operations.size() >= MAX_OPERATIONS || gathered.bytes + size > maxBytes) {
             close(gathered);
         }
         gathered.numbers.add(operation.operation());

@@ -14,7 +14,7 @@ class MemoryBatchesTest {
     private static final MemoryOp REMOVAL = write("b", true);
     private static final MemoryOp READ = new MemoryOp.GetFenced(Bytes.utf8("c"), 1);
 
-    private final MemoryBatches batches = new MemoryBatches();
+    private final MemoryBatches batches = new MemoryBatches(4 << 20);
 
     @Test
     void removalsGoAloneOnlyWhileTheStoreRefusesValues() {
