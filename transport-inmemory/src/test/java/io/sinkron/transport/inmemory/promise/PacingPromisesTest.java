@@ -130,8 +130,13 @@ class PacingPromisesTest {
         }
         three.pass(SECOND.multipliedBy(3));
         send(80, Message.of("job"));
+        Duration sent = three.now();
         three.until(() -> begins.size() == 80);
-        assertBetween(Duration.ofMillis(1_850), Duration.ofMillis(2_300), span());
+        // The first handler may start late within its permit's life, so the time counts from the send.
+        assertBetween(
+                Duration.ofMillis(1_850),
+                Duration.ofMillis(2_300),
+                begins.get(79).minus(sent));
     }
 
     @Test
