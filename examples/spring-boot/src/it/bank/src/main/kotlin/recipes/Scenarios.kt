@@ -204,8 +204,8 @@ private class Scenarios(private val app: ApplicationContext) {
             prepares.countDown()
             isCancelled.await()
             // A statement that has passed the driver's last check for a cancel is sent in any case.
-            Mono.fromFuture(Flux.from(next.execute(statement)).flatMap { it.rowsUpdated }.then().toFuture(), true)
-                .then(Mono.empty())
+            Flux.from(next.execute(statement)).flatMap { it.rowsUpdated }.subscribe()
+            Mono.never<io.r2dbc.spi.Result>()
         }
         val call = bean.monoInBoth(r2dbc.sql("SELECT pg_sleep(0.1)").then().then(update.then())).subscribe()
         prepares.await()
