@@ -67,6 +67,12 @@ class ClientPromisesTest {
         cluster.pass(Duration.ofSeconds(2));
     }
 
+    /** Opening a new cache writes its descriptor in the background, and that write recalls all copies of the cache. */
+    private void createStock(int node) {
+        cluster.call(node, () -> stock(node));
+        cluster.pass(Duration.ofMillis(200));
+    }
+
     private void lose(int node, Loss loss) {
         switch (loss) {
             case STOPS -> cluster.host(node).stop(Duration.ofSeconds(5).toNanos(), report -> {});
@@ -252,6 +258,7 @@ class ClientPromisesTest {
     @Test
     void aHitNeedsNoNetwork() {
         awaitPreferredMember();
+        createStock(0);
         cluster.call(0, () -> stock(0).put("apples", 7L));
         cluster.call(client, () -> stock(client).get("apples"));
         cluster.isolate(client);
@@ -267,6 +274,7 @@ class ClientPromisesTest {
     @EnumSource
     void aSilentClientDelaysAWriterForOneLeaseAtMost(Loss loss) {
         int writer = anotherMember();
+        createStock(writer);
         cluster.call(writer, () -> stock(writer).put("apples", 7L));
         cluster.call(client, () -> stock(client).get("apples"));
         CoherentCache<String, Long> copy = stock(client);
