@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Requests that are nearly right get an answer that the specification allows, and never the one for a bug. */
 @Tag("slow")
+@Tag("seeds")
 class ApiFuzzTest {
     private static final ObjectMapper MAPPER = new ObjectMapper();
 

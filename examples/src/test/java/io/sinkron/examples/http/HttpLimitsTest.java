@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The exact limits of a client: sizes, malformed HTTP, slowness, numbers. */
 @Tag("slow")
+@Tag("seeds")
 class HttpLimitsTest extends ServerFixture {
     @Test
     void readingStopsAtTheLimitOfWaitingRequests() throws Exception {

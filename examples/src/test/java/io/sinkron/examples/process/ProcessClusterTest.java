@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code kill -9} of the leader under load, through the two others: nothing acknowledged is lost, and the service is back soon. */
 @Tag("slow")
+@Tag("seeds")
 class ProcessClusterTest {
     private static final long LOAD_AFTER_MILLIS = 3_000;
 
