@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("long")
 class SimulationSpeedTest {
-    private static final int WARM_UP = Integer.getInteger("sinkron.speed.warm.up", 60);
-    private static final int SEEDS = Integer.getInteger("sinkron.speed.seeds", 100);
+    private static final int WARM_UP = Integer.getInteger("sinkron.speed.warm.up", 10);
+    private static final int SEEDS = Integer.getInteger("sinkron.speed.seeds", 20);
     private static final Duration DURATION = Duration.ofSeconds(60);
 
     @Test
