@@ -40,8 +40,12 @@ class CoroutinesIT {
                     forced release: free
                     late cancel: held
                     cancel before a statement: 100
+                    the same with REQUIRES_NEW: 100
+                    the same with SUPPORTS: 100
                     shielded from a cancel: 0
                     cancel in a new transaction: 100
+                    the same in a coroutine: 100
+                    cancel of a joined call: held
                     cancelled wait: never ran
                     detached coroutine: outlives the lock
                     completed calls: [free]

@@ -71,6 +71,9 @@ open class Advised {
     @Transactional("reactive") open suspend fun inTransaction(work: Work) = work()
     @Transactional("reactive") open fun <T> flowInTransaction(values: Flow<T>) = values
     @Transactional("reactive", propagation = Propagation.REQUIRES_NEW) open fun monoInNewTransaction(work: Mono<Void>) = work
+    @Transactional("reactive", propagation = Propagation.SUPPORTS) open fun monoSupporting(work: Mono<Void>) = work
+    @Transactional("reactive", propagation = Propagation.NOT_SUPPORTED) open suspend fun outsideTransaction(work: Work) = work()
+    @WithLock("a") open fun lockedMono(work: Mono<Void>) = work
     @Transactional open fun inJdbcTransaction(work: Runnable) = work.run()
     @RunOnce("a") @Scheduled(fixedRate = 1) open suspend fun job() = jobsWork()
     @Cacheable("prices", key = "'plain'") open suspend fun price(stored: String) = stored
@@ -99,7 +102,9 @@ private class Scenarios(private val app: ApplicationContext) {
 
         show("forced release") { duringCleanUp({ bean.locked("a", it) }) { locks.forceRelease("a"); state() } }
         show("late cancel") { lateCancel() }
-        show("cancel before a statement") { cancelBeforeStatement() }
+        show("cancel before a statement") { cancelBeforeStatement(bean::monoInBoth) }
+        show("the same with REQUIRES_NEW") { cancelBeforeStatement { bean.lockedMono(bean.monoInNewTransaction(it)) } }
+        show("the same with SUPPORTS") { cancelBeforeStatement { bean.monoInBoth(bean.monoSupporting(Mono.empty()).then(it)) } }
         show("shielded from a cancel") {
             val (began, mayEnd) = List(2) { Job() }
             val elsewhere = mono { began.complete(); mayEnd.join() }
@@ -110,7 +115,9 @@ private class Scenarios(private val app: ApplicationContext) {
             bean.locked("a") {}
             balance()
         }
-        show("cancel in a new transaction") { cancelInNewTransaction() }
+        show("cancel in a new transaction") { cancelInNewTransaction(bean::monoInBoth) }
+        show("the same in a coroutine") { cancelInNewTransaction { work -> mono { bean.inBoth { work.awaitSingleOrNull() } }.then() } }
+        show("cancel of a joined call") { cancelOfJoinedCall() }
         show("cancelled wait") { cancelledWait() }
         show("detached coroutine") { detachedCoroutine() }
         show("completed calls") { List(30) { state() }.toSet() }
@@ -198,7 +205,7 @@ private class Scenarios(private val app: ApplicationContext) {
     }
 
     /** Another thread cancels while the connection's event loop is preparing the next statement. */
-    private suspend fun cancelBeforeStatement(): Long? {
+    private suspend fun cancelBeforeStatement(method: (Mono<Void>) -> Mono<Void>): Long? {
         val (prepares, isCancelled) = List(2) { CountDownLatch(1) }
         val update = r2dbc.sql("UPDATE account SET cents = $1").bind(0, 0L).filter { statement, next ->
             prepares.countDown()
@@ -207,7 +214,7 @@ private class Scenarios(private val app: ApplicationContext) {
             Flux.from(next.execute(statement)).flatMap { it.rowsUpdated }.subscribe()
             Mono.never<io.r2dbc.spi.Result>()
         }
-        val call = bean.monoInBoth(r2dbc.sql("SELECT pg_sleep(0.1)").then().then(update.then())).subscribe()
+        val call = method(r2dbc.sql("SELECT pg_sleep(0.1)").then().then(update.then())).subscribe()
         prepares.await()
         call.dispose()
         isCancelled.countDown()
@@ -217,16 +224,33 @@ private class Scenarios(private val app: ApplicationContext) {
     }
 
     /** The outer transaction must roll back and free its lock although the inner one's statement is still waiting. */
-    private suspend fun cancelInNewTransaction(): Long? {
+    private suspend fun cancelInNewTransaction(method: (Mono<Void>) -> Mono<Void>): Long? {
         jdbc.dataSource!!.connection.use { other ->
             other.createStatement().execute("SELECT pg_advisory_lock(1)")
             val inner = bean.monoInNewTransaction(r2dbc.sql("SELECT pg_advisory_xact_lock(1)").then())
-            val call = bean.monoInBoth(r2dbc.sql("UPDATE account SET cents = 0").then().then(inner)).subscribe()
+            val call = method(r2dbc.sql("UPDATE account SET cents = 0").then().then(inner)).subscribe()
             until { connections("wait_event_type = 'Lock'") == 1 }
             call.dispose()
             bean.locked("a") {}
         }
         return balance()
+    }
+
+    /** Spring still commits the outer transaction, which was suspended at the cancel, so that must keep its lock. */
+    private suspend fun CoroutineScope.cancelOfJoinedCall(): String {
+        val beforeCommit = async(start = CoroutineStart.LAZY) { state() }
+        bean.inTransaction {
+            bean.locked("a") {}
+            coroutineScope {
+                val began = Job()
+                val call = launch { bean.inTransaction { bean.outsideTransaction { began.complete(); awaitCancellation() } } }
+                began.join()
+                call.cancel()
+            }
+            delay(500)
+            beforeCommit.join()
+        }
+        return beforeCommit.await()
     }
 
     private suspend fun CoroutineScope.cancelledWait(): String {

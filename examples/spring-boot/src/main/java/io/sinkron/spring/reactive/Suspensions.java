@@ -31,7 +31,7 @@ final class Suspensions {
     }
 
     /**
-     * Returns the step for the cancel of a transactional method that begins now. It ends the transactions that are
+     * Returns the step for the cancel of a method whose own transaction begins now. It ends the transactions that are
      * suspended within that method, because none of them can commit any more.
      */
     static Runnable onCancel(TransactionContext springs) {
