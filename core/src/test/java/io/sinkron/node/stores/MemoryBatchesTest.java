@@ -14,7 +14,7 @@ class MemoryBatchesTest {
     private static final MemoryOp REMOVAL = write("b", true);
     private static final MemoryOp READ = new MemoryOp.GetFenced(Bytes.utf8("c"), 1);
 
-    private final MemoryBatches batches = new MemoryBatches(4 << 20);
+    private MemoryBatches batches = new MemoryBatches(4 << 20);
 
     @Test
     void removalsGoAloneOnlyWhileTheStoreRefusesValues() {
@@ -23,6 +23,21 @@ class MemoryBatchesTest {
         assertEquals(
                 List.of(List.of(REMOVAL), List.of(VALUE, VALUE), List.of(READ)),
                 batchesOf(VALUE, REMOVAL, READ, VALUE));
+    }
+
+    @Test
+    void aBatchStaysWithinASmallWindowUnlessOneValueExceedsIt() {
+        batches = new MemoryBatches(25_000);
+        MemoryOp medium = valueOf(10_000);
+        MemoryOp large = valueOf(30_000);
+        assertEquals(
+                List.of(List.of(large), List.of(medium, medium), List.of(medium)),
+                batchesOf(large, medium, medium, medium));
+    }
+
+    private static MemoryOp valueOf(int bytes) {
+        return new MemoryOp.PutIfNewer(
+                Bytes.utf8("a"), 1, new MemoryValue(1, false, Bytes.wrap(new byte[bytes]), 0, List.of()));
     }
 
     private List<List<MemoryOp>> batchesOf(MemoryOp... operations) {
