@@ -136,6 +136,19 @@ class GrayFailuresTest {
         assertNotEquals(id(2), status().leader().orElseThrow());
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {600, 800})
+    void aHighSpikeDoesNotOutweighALastingDelay(int millisEachWay) {
+        start();
+        slow(2, 200);
+        pass(9);
+        slow(1, millisEachWay);
+        pass(4);
+        slow(1, 0);
+        pass(8);
+        assertNotEquals(id(2), status().leader().orElseThrow());
+    }
+
     /** Lets the first member's turns take long, for so many tenths of a second. */
     private void beBusy(int tenths) {
         for (int i = 0; i < tenths; i++) {
