@@ -46,6 +46,7 @@ class CoroutinesIT {
                     cancel in a new transaction: 100
                     the same in a coroutine: 100
                     cancel of a joined call: held
+                    distinct sets of context keys: 1
                     cancelled wait: never ran
                     detached coroutine: outlives the lock
                     completed calls: [free]

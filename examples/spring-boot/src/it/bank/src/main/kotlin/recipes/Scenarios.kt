@@ -118,6 +118,15 @@ private class Scenarios(private val app: ApplicationContext) {
         show("cancel in a new transaction") { cancelInNewTransaction(bean::monoInBoth) }
         show("the same in a coroutine") { cancelInNewTransaction { work -> mono { bean.inBoth { work.awaitSingleOrNull() } }.then() } }
         show("cancel of a joined call") { cancelOfJoinedCall() }
+        show("distinct sets of context keys") {
+            val keys = mutableSetOf<Set<Any>>()
+            repeat(2) {
+                bean.inTransaction {
+                    keys.add(currentCoroutineContext()[ReactorContext]!!.context.stream().toList().map { it.key }.toSet())
+                }
+            }
+            keys.size
+        }
         show("cancelled wait") { cancelledWait() }
         show("detached coroutine") { detachedCoroutine() }
         show("completed calls") { List(30) { state() }.toSet() }

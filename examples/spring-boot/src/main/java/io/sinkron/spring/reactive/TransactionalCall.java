@@ -19,7 +19,7 @@ import reactor.util.context.ContextView;
  * One call of a reactive {@code @Transactional} method, and how it relates to the transaction of its subscriber.
  *
  * <p>Within Spring's advice, a new transaction looks like a joined one. So the subscriber is examined outside that
- * advice, and the answer travels in Reactor's context, with this object as its key.
+ * advice, and the answer travels in Reactor's context.
  */
 @NullMarked
 final class TransactionalCall {
@@ -29,6 +29,9 @@ final class TransactionalCall {
         /** The result is not one of Reactor's types. */
         UNKNOWN
     }
+
+    /** All calls share one key, because some applications log each key of the context as a field. */
+    private record Note(TransactionalCall call, Caller caller) {}
 
     private volatile boolean isBlocking;
 
@@ -52,7 +55,8 @@ final class TransactionalCall {
         boolean isInTransaction = springs(context)
                 .filter(TransactionContext::isActualTransactionActive)
                 .isPresent();
-        return context.put(this, isInTransaction ? Caller.IN_TRANSACTION : Caller.WITHOUT_TRANSACTION);
+        return context.put(
+                Note.class, new Note(this, isInTransaction ? Caller.IN_TRANSACTION : Caller.WITHOUT_TRANSACTION));
     }
 
     /**
@@ -84,7 +88,10 @@ final class TransactionalCall {
     }
 
     private Caller caller(ContextView context) {
-        return context.<Caller>getOrEmpty(this).orElse(Caller.UNKNOWN);
+        return context.<Note>getOrEmpty(Note.class)
+                .filter(note -> note.call().equals(this))
+                .map(Note::caller)
+                .orElse(Caller.UNKNOWN);
     }
 
     private static Optional<TransactionContext> springs(ContextView context) {
