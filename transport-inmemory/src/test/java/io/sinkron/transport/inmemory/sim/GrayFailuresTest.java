@@ -149,6 +149,19 @@ class GrayFailuresTest {
         assertNotEquals(id(2), status().leader().orElseThrow());
     }
 
+    @Test
+    void aMemberThatBecomesSlowTogetherWithTheLeaderIsNotItsSuccessor() {
+        start();
+        pass(8);
+        slow(0, 200);
+        slow(2, 400);
+        pass(4);
+        slow(0, 0);
+        slow(2, 200);
+        pass(8);
+        assertNotEquals(id(2), status().leader().orElseThrow());
+    }
+
     /** Lets the first member's turns take long, for so many tenths of a second. */
     private void beBusy(int tenths) {
         for (int i = 0; i < tenths; i++) {
