@@ -100,7 +100,11 @@ public final class Demo implements AutoCloseable {
     @Override
     public synchronized void close() {
         shop.ifPresent(Shop::close);
-        cluster.close();
+        if (isTemporary && shop.isEmpty()) {
+            cluster.haltAll(); // there is no data to keep, and no lock of the shop to release
+        } else {
+            cluster.close();
+        }
         if (isTemporary) {
             remove(directory);
         }

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /** Three nodes of this process, each with a TCP transport, a log on disk and an HTTP port of its own. Thread-safe. */
@@ -180,6 +181,16 @@ final class DemoCluster implements AutoCloseable {
     /** The leader as the first running node knows it. */
     Optional<NodeId> leader() {
         return node(running().get(0)).cluster().status().leader();
+    }
+
+    /** Stops all nodes together. One after another, the last would lose its majority and log a warning. */
+    synchronized void haltAll() {
+        CompletableFuture.allOf(nodes.values().stream()
+                        .map(node ->
+                                CompletableFuture.runAsync(node::halt, task -> new Thread(task, "demo-halt").start()))
+                        .toArray(CompletableFuture<?>[]::new))
+                .join();
+        nodes.clear();
     }
 
     @Override
