@@ -220,7 +220,7 @@ public interface ClusterService {
     /**
      * Makes a backup, and returns its bytes. It has the replicated state of one moment, with all locks, sessions,
      * settings and messages that were acknowledged before the call. The call first waits about two seconds, in which the
-     * nodes write their cache entries back. Data in an external store is not included.
+     * nodes write their cache entries back. Data in an external store is not included; back it up after this call.
      *
      * <p>This node writes an ordinary snapshot for it; members, view and budget stay as they are. The call waits ten
      * minutes at most. {@link io.sinkron.ClusterBackup} saves and restores the bytes.
@@ -242,7 +242,8 @@ public interface ClusterService {
     /**
      * Asynchronous {@link #openBackup}.
      *
-     * @param options the timeout includes the wait for cache entries and the writing of the snapshot
+     * @param options the timeout includes the wait for cache entries and the writing of the snapshot. If the caches
+     *     are in an external store, that wait is skipped when it would take more than a tenth of the timeout
      * @return the backup, whose reads block
      */
     default CompletableFuture<InputStream> openBackupAsync(CallOptions options) {

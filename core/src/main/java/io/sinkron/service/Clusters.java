@@ -240,8 +240,11 @@ public final class Clusters implements ClusterService {
                         answer -> Refusals.expect(answer, SnapshotLoans.Loan.class)
                                 .backup())));
         // A node writes a cache entry back when it has this age; as much again is for the write itself.
-        long writeBackNanos =
-                settings().is(Setting.EXTERNAL_MEMORY) ? 0 : 2 * options.cache().flushAgeNanos();
+        long writeBackNanos = 2 * options.cache().flushAgeNanos();
+        // With an external store, only that store's own backup needs the wait, so it must not use up a short timeout.
+        if (settings().is(Setting.EXTERNAL_MEMORY) && writeBackNanos > backup.leftNanos() / 10) {
+            writeBackNanos = 0;
+        }
         if (node.whenStopped().isDone()) {
             take.run();
         } else {

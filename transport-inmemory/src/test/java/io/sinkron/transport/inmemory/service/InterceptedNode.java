@@ -67,11 +67,11 @@ final class InterceptedNode implements InvocationInterceptor {
 
     final Sinkron sinkron;
 
-    private final SimulatedNodes cluster = new SimulatedNodes(1, SimulatedNodes.SEED);
-    private final SimulatedProcess process = cluster.machine(0).process().orElseThrow();
-    final Platform platform = new Suspendable();
-    private final long startNanos = platform.nanos();
-    private final LocalNode real = localNode(process.sinkron());
+    private final SimulatedNodes cluster;
+    private final SimulatedProcess process;
+    final Platform platform;
+    private final long startNanos;
+    private final LocalNode real;
     private final List<Made> made = new ArrayList<>();
     private final List<Rule> onCalls = new ArrayList<>();
     private final List<Rule> onAnswers = new ArrayList<>();
@@ -89,6 +89,16 @@ final class InterceptedNode implements InvocationInterceptor {
     private record Made(Call call, Object subject, long millis) {}
 
     InterceptedNode() {
+        this(new SimulatedNodes(1, SimulatedNodes.SEED));
+    }
+
+    /** Intercepts the first node of a cluster. */
+    InterceptedNode(SimulatedNodes cluster) {
+        this.cluster = cluster;
+        process = cluster.machine(0).process().orElseThrow();
+        platform = new Suspendable();
+        startNanos = platform.nanos();
+        real = localNode(process.sinkron());
         InvocationHandler port = (proxy, method, arguments) -> {
             switch (method.getName()) {
                 case "call" -> call((Call) arguments[0], cast(arguments[1]));
