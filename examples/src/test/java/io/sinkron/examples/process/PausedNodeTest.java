@@ -51,9 +51,10 @@ class PausedNodeTest {
             // One line that the sleeper shares, and one that only it has, dirty.
             put(writer, "shared", 0).is(200);
             assertEquals(0, value(sleeper.call("GET", "/cache/shared").is(200)));
+            assertEquals("S", state(writer, "shared", ServerProcesses.id(paused)));
+            // The line stays dirty for only a second, so this must not be the slow first request for a state.
             put(sleeper, "own", 1).is(200);
             assertEquals("M", state(writer, "own", ServerProcesses.id(paused)));
-            assertEquals("S", state(writer, "shared", ServerProcesses.id(paused)));
 
             doors.open(servers.httpPort(paused));
             List<Read> asleep = pauseWithinReads(servers, paused, sleeper);
