@@ -1,5 +1,7 @@
 package io.sinkron.release;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -9,8 +11,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.function.ThrowingConsumer;
 
 /**
  * Compares what a module offers with what its releases offered. Each release has a folder
@@ -54,6 +58,16 @@ public final class Baselines {
                 "",
                 String.join("\n", all),
                 "What was released may only grow. Keep and deprecate it, and give new methods of an interface a default.");
+    }
+
+    /** Checks all {@link #files} of this name in parallel, because a node on stored data first waits for old leases. */
+    public static void checkEach(String name, ThrowingConsumer<Path> check) throws IOException {
+        List<CompletableFuture<Void>> checks = files(name).stream()
+                .map(file -> CompletableFuture.runAsync(
+                        () -> assertDoesNotThrow(() -> check.accept(file), file::toString),
+                        task -> new Thread(task).start()))
+                .toList();
+        assertAll(checks.stream().map(running -> running::join));
     }
 
     /** Returns the file of this name of each release that has one; at least one. */

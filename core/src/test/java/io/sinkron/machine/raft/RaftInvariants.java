@@ -235,7 +235,9 @@ final class RaftInvariants {
                 continue;
             }
             prefix = mix(prefix, entry);
-            require(known == null || known.equals(prefix), "R3: logs differ at " + place + " on " + node.id);
+            if (known != null && !known.equals(prefix)) {
+                throw new AssertionError("R3: logs differ at " + place + " on " + node.id);
+            }
             prefixes.put(place, prefix);
         }
     }

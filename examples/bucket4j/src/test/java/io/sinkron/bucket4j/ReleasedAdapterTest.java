@@ -21,7 +21,7 @@ class ReleasedAdapterTest {
 
     @Test
     void aStoredBucketKeepsItsTokens(@TempDir Path folder) throws Exception {
-        for (Path archive : Baselines.files(StoredBuckets.ARCHIVE)) {
+        Baselines.checkEach(StoredBuckets.ARCHIVE, archive -> {
             Path directory = folder.resolve(archive.getParent().getFileName());
             Archives.unpack(archive, directory);
             try (Sinkron node = StoredBuckets.start(directory)) {
@@ -30,6 +30,6 @@ class ReleasedAdapterTest {
                         StoredBuckets.bucket(node).tryConsumeAsMuchAsPossible(),
                         archive::toString);
             }
-        }
+        });
     }
 }

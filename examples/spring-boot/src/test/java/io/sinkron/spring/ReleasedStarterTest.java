@@ -65,7 +65,7 @@ class ReleasedStarterTest {
 
     @Test
     void storedEntriesAreHits() throws Exception {
-        for (Path archive : Baselines.files(StoredEntries.ARCHIVE)) {
+        Baselines.checkEach(StoredEntries.ARCHIVE, archive -> {
             Path directory = folder.resolve(archive.getParent().getFileName());
             Archives.unpack(archive, directory);
             try (ConfigurableApplicationContext app = StoredEntries.start(directory)) {
@@ -89,6 +89,6 @@ class ReleasedStarterTest {
                     assertEquals(List.of("product apple", "greeting", "tenant 2"), catalog.loads(), archive::toString);
                 }
             }
-        }
+        });
     }
 }

@@ -218,14 +218,15 @@ public final class SimulatedNodes implements AutoCloseable {
     }
 
     public void awaitReady() {
-        until(() -> nodes.stream()
-                .allMatch(node -> node.process().isPresent()
-                        && node.process()
-                                .get()
-                                .sinkron()
-                                .cluster()
-                                .reasonsNotReady()
-                                .isEmpty()));
+        until(() -> nodes.stream().allMatch(SimulatedNodes::isReady));
+    }
+
+    /** Checks for a leader first, because {@code isReady} would describe its absence in every simulated millisecond. */
+    private static boolean isReady(SimulatedNode node) {
+        return node.process()
+                .map(process -> process.sinkron().cluster())
+                .filter(cluster -> cluster.status().leader().isPresent() && cluster.isReady())
+                .isPresent();
     }
 
     /** Starts a client, and waits until it serves. Returns its index, which follows those of the members. */
