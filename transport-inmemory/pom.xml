@@ -55,11 +55,6 @@
       <artifactId>junit-platform-launcher</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>io.sinkron</groupId>
-      <artifactId>sinkron-transport-netty</artifactId>
-      <scope>test</scope>
-    </dependency>
     <!-- MutationTest: PIT's mutators and filters. -->
     <dependency>
       <groupId>org.pitest</groupId>
@@ -90,4 +85,18 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <!-- Only the planted bugs need the TCP transport, so the other tiers can build both modules in parallel. -->
+    <profile>
+      <id>long</id>
+      <dependencies>
+        <dependency>
+          <groupId>io.sinkron</groupId>
+          <artifactId>sinkron-transport-netty</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>
