@@ -72,6 +72,18 @@ class ListenerPromisesTest {
                 .orElseThrow();
     }
 
+    /** Returns a key whose home and backup are at the leader, so that one follower can write it without the other. */
+    private String keyOfLeader(int node, CoherentCache<String, String> pages) {
+        int leader = three.leader();
+        return three.call(
+                node,
+                () -> IntStream.range(0, 1_000)
+                        .mapToObj(i -> "key-" + i)
+                        .filter(key -> three.index(pages.lineStates(key).home()) == leader)
+                        .findFirst()
+                        .orElseThrow());
+    }
+
     /** No later event shows the gap. The listener has been there since before the feature level rose, and was idle. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
@@ -91,14 +103,16 @@ class ListenerPromisesTest {
         listen(isClient ? three.addClient(List.of(three.host(member).id().value())) : member);
         CoherentCache<String, String> pages = open(writer);
         three.pass(SETTLING);
-        three.run(writer, () -> pages.put("key", "first"));
+        String key = keyOfLeader(writer, pages);
+        three.run(writer, () -> pages.put(key, "first"));
         three.run(writer, () -> three.node(writer).cluster().upgrade());
         three.pass(SETTLING);
         assertEquals(1, heard.size(), heard::toString);
 
         cut(writer, member);
-        var unused = three.begin(writer, () -> pages.put("key", "second"));
+        var write = three.begin(writer, () -> pages.put(key, "second"));
         three.pass(Duration.ofMillis(500));
+        assertTrue(write.isDone(), "the write must end while the link is cut");
         assertEquals(1, heard.size(), heard::toString);
         three.heal();
         three.pass(SETTLING);
@@ -113,12 +127,13 @@ class ListenerPromisesTest {
         int writer = followerBeside(member);
         CoherentCache<String, String> pages = open(writer);
         open(member);
-        three.run(writer, () -> pages.put("key", "first"));
+        String key = keyOfLeader(writer, pages);
+        three.run(writer, () -> pages.put(key, "first"));
         three.pass(SETTLING);
         cut(member, writer);
         listen(member);
         if (writes) {
-            var unused = three.begin(writer, () -> pages.put("key", "second"));
+            var unused = three.begin(writer, () -> pages.put(key, "second"));
         }
         three.pass(Duration.ofMillis(500));
         three.heal();
