@@ -179,6 +179,12 @@ public final class SimulatedNodes implements AutoCloseable {
         return copy(options, options.externalQueues(), options.raft(), options.lease(), cache);
     }
 
+    /** Returns options under which a leader sends a follower only so many entries ahead of its disk. */
+    public static NodeOptions withEntriesInFlight(NodeOptions options, int entries) {
+        RaftOptions raft = options.raft().withFlow(entries, 1 << 20, entries, 1 << 20);
+        return copy(options, options.externalQueues(), raft, options.lease(), options.cache());
+    }
+
     /** Returns options under which a follower that misses a few entries needs a snapshot. */
     static NodeOptions withShortLog(NodeOptions options) {
         RaftOptions raft = options.raft().withSnapshots(1 << 16, 4, 0, 0).withHeldLog(0);
