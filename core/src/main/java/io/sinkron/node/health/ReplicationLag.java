@@ -13,6 +13,9 @@ final class ReplicationLag {
     private static final long NEAR_NANOS = Duration.ofSeconds(2).toNanos();
     private static final long SAMPLE_NANOS = Duration.ofMillis(500).toNanos();
 
+    /** How long a disk that is still slow must keep up, because a snapshot closes the gap only for a moment. */
+    private static final long KEEP_UP_NANOS = Duration.ofSeconds(30).toNanos();
+
     /** These cover more than {@link #FAR_NANOS}. */
     private static final int MAX_SAMPLES = 32;
 
@@ -20,6 +23,9 @@ final class ReplicationLag {
 
     /** The leader's commit indexes that this member has not reached yet, oldest first. */
     private final ArrayDeque<Sample> missing = new ArrayDeque<>();
+
+    private long lastBehindNanos;
+    private boolean isLagging;
 
     void leaderCommitted(long commitIndex, long now) {
         if (missing.isEmpty() || now - missing.getLast().nanos >= SAMPLE_NANOS) {
@@ -30,21 +36,20 @@ final class ReplicationLag {
         }
     }
 
-    void reached(long commitIndex) {
+    void judge(long commitIndex, boolean isDiskSlow, long now) {
         while (!missing.isEmpty() && missing.getFirst().commitIndex <= commitIndex) {
             missing.removeFirst();
         }
+        if (!missing.isEmpty() && now - missing.getFirst().nanos >= NEAR_NANOS) {
+            lastBehindNanos = now;
+            isLagging |= isDiskSlow && now - missing.getFirst().nanos >= FAR_NANOS;
+        } else if (!isDiskSlow || now - lastBehindNanos >= KEEP_UP_NANOS) {
+            isLagging = false;
+        }
     }
 
-    boolean isFarBehind(long now) {
-        return nanos(now) >= FAR_NANOS;
-    }
-
-    boolean hasCaughtUp(long now) {
-        return nanos(now) < NEAR_NANOS;
-    }
-
-    private long nanos(long now) {
-        return missing.isEmpty() ? 0 : now - missing.getFirst().nanos;
+    /** Whether this member has fallen far behind while its disk was slow, and doesn't keep up yet. */
+    boolean isLagging() {
+        return isLagging;
     }
 }

@@ -56,7 +56,8 @@ class LaggingMemberTest {
     }
 
     @Test
-    void aMemberThatFallsFarBehindIsLeftOutUntilItHasCaughtUp() {
+    void aMemberThatFallsFarBehindIsLeftOutUntilItKeepsUp() {
+        LockHandle held = three.call(slow, () -> three.node(slow).locks().lock("held", WAIT));
         lockRepeatedly(32, 25);
         sendToQueuesOfAllOwners(leader);
         assertFalse(cluster(slow).isReady());
@@ -66,20 +67,33 @@ class LaggingMemberTest {
 
         long epoch = cluster(leader).status().view().epoch();
         lockRepeatedly(8, 15);
+        three.until(() ->
+                cluster(slow).status().commitIndex() == cluster(leader).status().commitIndex());
+        three.pass(Duration.ofSeconds(20));
         assertEquals(epoch, cluster(leader).status().view().epoch());
 
         three.until(cluster(slow)::isReady);
         three.run(slow, () -> three.node(slow).locks().lock("back", WAIT).close());
+        assertTrue(held.isValid());
     }
 
     @Test
-    void aMemberThatCatchesUpAfterEachBurstKeepsItsLocks() {
-        LockHandle held = three.call(slow, () -> three.node(slow).locks().lock("held", WAIT));
+    void itReturnsSoonAfterItsDiskHasRecovered() {
+        lockRepeatedly(32, 25);
+        assertFalse(cluster(slow).isReady());
+        three.machine(slow).disk().slowSyncs(0);
+        three.pass(Duration.ofSeconds(6));
+        assertTrue(cluster(slow).isReady());
+    }
+
+    @Test
+    void aMemberThatCatchesUpAfterEachBurstStaysInTheView() {
+        long epoch = cluster(leader).status().view().epoch();
         for (int burst = 0; burst < 3; burst++) {
             lockRepeatedly(60, 1);
             lockRepeatedly(4, 15);
         }
-        assertTrue(held.isValid());
+        assertEquals(epoch, cluster(leader).status().view().epoch());
     }
 
     @Test
