@@ -165,9 +165,13 @@ class OutageTest {
 
         cluster.heal();
         Apps.await("the cache is in use", () -> {
-            int price = here.price(1, () -> 15);
-            assertTrue(price != 10, "the instance has read what it had evicted");
-            return here.price(1, () -> 16) == 15;
+            AtomicInteger loads = new AtomicInteger();
+            int price = here.price(1, () -> {
+                loads.incrementAndGet();
+                return 15;
+            });
+            assertEquals(15, price, "the instance has read what it had evicted");
+            return loads.get() == 0;
         });
         assertEquals(15, there.price(1, HIT));
         assertEquals(11, there.price(2, () -> 11));
