@@ -36,6 +36,17 @@ class VotersTimeTest {
     }
 
     @Test
+    void a_late_vote_loses_to_an_estimate_that_is_a_little_older() {
+        RaftScenario s = RaftScenario.used(3).campaign(1).run(0);
+        s.receive(1, 2, FounderMessages.preVoteResponse(1, 2, true)).expectRole(1, Role.CANDIDATE);
+        s.dropAll().pass(1_400);
+        s.receive(1, 2, new VoteResponse(2, true, Server.FOUNDER, 7_000, 0, 900));
+        TimeEstimate voters = s.raft(1).votersTime(s.now(1));
+        assertEquals(8_400, new TimeEstimate(8_400, 2_500).orFresher(voters).millis());
+        assertEquals(7_000, new TimeEstimate(14_000, 60_000).orFresher(voters).millis());
+    }
+
+    @Test
     void a_new_campaign_asks_all_voters_again() {
         RaftScenario s = RaftScenario.used(3).campaign(1);
         s.receive(1, 2, FounderMessages.preVoteResponse(1, 2, true)).expectRole(1, Role.CANDIDATE);
