@@ -1,0 +1,41 @@
+package io.sinkron.node.log;
+
+import io.sinkron.common.Command.CommandId;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The commands that this leader has appended in its term and not yet committed. Their origins repeat them while commits
+ * are slow. Appending each repetition would be safe, but could make the backlog grow faster than it drains. Pure.
+ */
+@NullMarked
+final class UncommittedCommands {
+    /** Further commands are not remembered, so their repetitions are appended. */
+    private static final int MAX_COMMANDS = 16_384;
+
+    /** The index of each command, in the order of the log. */
+    private final Map<CommandId, Long> indexes = new LinkedHashMap<>();
+
+    void add(CommandId command, long index) {
+        if (indexes.size() < MAX_COMMANDS) {
+            indexes.put(command, index);
+        }
+    }
+
+    boolean contains(CommandId command) {
+        return indexes.containsKey(command);
+    }
+
+    void committed(long commitIndex) {
+        Iterator<Long> oldest = indexes.values().iterator();
+        while (oldest.hasNext() && oldest.next() <= commitIndex) {
+            oldest.remove();
+        }
+    }
+
+    void clear() {
+        indexes.clear();
+    }
+}
