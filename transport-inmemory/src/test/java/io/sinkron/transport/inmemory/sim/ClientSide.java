@@ -13,6 +13,7 @@ import io.sinkron.transport.inmemory.sim.world.World;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -25,6 +26,7 @@ final class ClientSide implements Environment {
     private final Map<NodeId, SimulatedNode> nodes = new TreeMap<>();
     private final List<NodeId> ids;
     private final List<SimulatedClient> clientNodes;
+    private OptionalLong clusterMillis = OptionalLong.empty();
 
     ClientSide(World world, List<SimulatedNode> nodes, SeededRandom random) {
         this(world, nodes, List.of(), random);
@@ -144,6 +146,19 @@ final class ClientSide implements Environment {
         return nodes.values().stream()
                 .flatMap(process -> process.machine().stream())
                 .anyMatch(machine -> machine.status().state().contents().forgottenEarly() > 0);
+    }
+
+    @Override
+    public OptionalLong clusterMillis() {
+        nodes.values().stream()
+                .flatMap(process -> process
+                        .machine()
+                        .map(machine -> machine.status())
+                        .filter(status -> status.isLeaseValid(process.localNanos()))
+                        .stream())
+                .findFirst()
+                .ifPresent(status -> clusterMillis = OptionalLong.of(status.clusterTimeMillis()));
+        return clusterMillis;
     }
 
     @Override

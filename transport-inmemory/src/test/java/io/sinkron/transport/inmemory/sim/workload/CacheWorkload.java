@@ -31,6 +31,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
 
 /**
  * Clients that read, write, compute, compare and delete a few keys from all nodes. M2: the history of each key must be linearizable, reads that a node
@@ -41,6 +43,9 @@ public final class CacheWorkload implements Workload {
     private static final long CALL_TIMEOUT_NANOS = 3_000 * MILLI;
     private static final int TRIES = 3;
     private static final int USES_EACH = 250;
+
+    /** How long a cache remembers an idempotency key. */
+    private static final long REMEMBERED_MILLIS = 300_000;
 
     /** Each write without an outcome may double the checker's work for its key, so the keys change after a few. */
     private static final int MOST_UNKNOWN_EACH = 10;
@@ -158,33 +163,31 @@ public final class CacheWorkload implements Workload {
             environment.mark("cache hit");
             ended(id, key, new Attempts.Outcome(hit.get(), true, false));
         } else {
-            attempt(id, key, node, 2, new CacheRequest.Get(key));
+            attempt(node, 2, new CacheRequest.Get(key), outcome -> ended(id, key, outcome));
         }
     }
 
     private void put(Bytes key, NodeId node, long ifVersion) {
         Bytes value = Bytes.utf8("v" + values++);
-        int id = history.invoke(new Put(key, value, ifVersion), environment.nowNanos());
-        attempt(id, key, node, TRIES, new CacheRequest.Put(key, value, ifVersion, 0, durability, remember()));
+        write(
+                new Put(key, value, ifVersion),
+                node,
+                new CacheRequest.Put(key, value, ifVersion, 0, durability, remember()));
     }
 
     /** A function of the application makes the next value out of the present one. */
     private void derive(Bytes key, NodeId node) {
         String mark = "f" + values++;
-        int id = history.invoke(new Derive(key, mark), environment.nowNanos());
         Change asking = new Change.Compute((present, clusterMillis, end) ->
                 end.accept(new Change.Replace(VersionedRegister.derived(present.map(Present::value), mark), 0)));
-        attempt(
-                id,
-                key,
+        write(
+                new Derive(key, mark),
                 node,
-                TRIES,
                 new CacheRequest.Update(key, (present, clusterMillis) -> asking, 1_000, durability, remember()));
     }
 
     private void delete(Bytes key, NodeId node, long ifVersion) {
-        int id = history.invoke(new Delete(key, ifVersion), environment.nowNanos());
-        attempt(id, key, node, TRIES, new CacheRequest.Delete(key, ifVersion, durability, remember()));
+        write(new Delete(key, ifVersion), node, new CacheRequest.Delete(key, ifVersion, durability, remember()));
     }
 
     private Optional<CacheRequest.Remember> remember() {
@@ -192,14 +195,35 @@ public final class CacheWorkload implements Workload {
         return Optional.of(new CacheRequest.Remember("w" + number, number));
     }
 
-    private void attempt(int id, Bytes key, NodeId node, int tries, CacheRequest request) {
+    /**
+     * A repeated write has one effect while its idempotency key is remembered. Only a cold start with a majority of wrong
+     * wall clocks makes the cluster's time pass that limit within a call (limits.md). The write may then have a second one.
+     */
+    private void write(Input input, NodeId node, CacheRequest request) {
+        int id = history.invoke(input, environment.nowNanos());
+        int secondEffect = history.invoke(input, environment.nowNanos());
+        OptionalLong began = environment.clusterMillis();
+        attempt(node, TRIES, request, outcome -> {
+            if (outcome.maybeApplied()
+                    && began.isPresent()
+                    && environment.clusterMillis().orElseThrow() - began.getAsLong() >= REMEMBERED_MILLIS) {
+                environment.mark("idempotency key expired within a call");
+                history.info(secondEffect);
+            } else {
+                history.fail(secondEffect);
+            }
+            ended(id, input.key(), outcome);
+        });
+    }
+
+    private void attempt(NodeId node, int tries, CacheRequest request, Consumer<Attempts.Outcome> then) {
         Attempts.begin(
                 environment,
                 node,
                 CALL_TIMEOUT_NANOS,
                 tries,
                 (call, now, deadline) -> new Call.Cache(call, deadline, request),
-                outcome -> ended(id, key, outcome));
+                then);
     }
 
     private void ended(int id, Bytes key, Attempts.Outcome outcome) {

@@ -10,6 +10,7 @@ import io.sinkron.transport.inmemory.sim.world.SimulatedClient;
 import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /** The simulated world as a workload's clients see it. Clients run outside the nodes and have a perfect clock. Not thread-safe. */
@@ -65,6 +66,11 @@ public interface Environment {
     /** Whether a node is known to have forgotten deduplication ids or idempotency keys at a third of the budget. */
     default boolean hasForgottenIds() {
         return false;
+    }
+
+    /** Returns the cluster's time at a member that has a lease. While there is none, it returns its last answer. */
+    default OptionalLong clusterMillis() {
+        return OptionalLong.empty();
     }
 
     /** Counts a situation. */
