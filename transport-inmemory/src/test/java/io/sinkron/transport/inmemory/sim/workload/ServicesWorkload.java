@@ -281,7 +281,14 @@ public final class ServicesWorkload implements ApplicationWorkload {
 
     private void lead(SimulatedProcess process, Term term, SeededRandom random) throws InterruptedException {
         Hold hold = granted("leader", new Hold(process, true, term::isValid), term.fencingToken());
-        term.awaitLoss(Duration.ofNanos(random.exponentialNanos(5_000 * MILLI)));
+        // The drain ends the present term, which could otherwise outlast the run.
+        boolean wasDraining = isDraining;
+        long left = random.exponentialNanos(5_000 * MILLI);
+        while (left > 0
+                && isDraining == wasDraining
+                && !term.awaitLoss(Duration.ofNanos(Math.min(left, 100 * MILLI)))) {
+            left -= 100 * MILLI;
+        }
         holds.get("leader").remove(hold);
         environment.mark("led");
     }
