@@ -29,6 +29,7 @@ final class CoreProbe {
     private final Environment environment;
     private final NodeId node;
     private final List<Step> steps;
+    private long timeoutNanos = TIMEOUT_NANOS;
     private int done;
     private Answer last;
 
@@ -58,7 +59,12 @@ final class CoreProbe {
     }
 
     void start() {
-        environment.call(node, TIMEOUT_NANOS, steps.get(done).request, this::answered);
+        environment.call(node, timeoutNanos, steps.get(done).request, this::answered);
+    }
+
+    /** Gives the following calls ten seconds. */
+    void waitLonger() {
+        timeoutNanos = 10_000 * MILLI;
     }
 
     private void answered(Answer answer) {

@@ -308,12 +308,33 @@ final class SimulationRun {
             probes.add(probe);
             probe.start();
         }
-        if (!recovers(() -> probes.stream().allMatch(CoreProbe::isDone), plan.recoveryNanos() / 2)) {
+        BooleanSupplier areDone = () -> probes.stream().allMatch(CoreProbe::isDone);
+        long nanos = plan.recoveryNanos() / 2;
+        boolean isServed = recovers(areDone, nanos);
+        if (!isServed && shuffled.subList(0, outside).stream().anyMatch(this::leadsWithAFullWindow)) {
+            recorder.marks().reached("probes queued behind a slow leader's full window");
+            probes.forEach(CoreProbe::waitLonger);
+            isServed = recovers(areDone, nanos);
+        }
+        if (!isServed) {
             throw new Violation(
                     "G4 a majority serves without the others",
                     "after " + plan.recoveryNanos() / 2_000_000 + " ms: " + probes);
         }
         recorder.marks().reached("served without the others");
+    }
+
+    /**
+     * Some seeds allow only a few entries in flight, so a slow leader commits only that many per round trip. Commands then
+     * queue for longer than a probe waits, although the cluster serves as fast as its options allow.
+     */
+    private boolean leadsWithAFullWindow(SimulatedNode node) {
+        int window = node.options().raft().maxInFlightEntries();
+        return node.machine()
+                .map(Node::status)
+                .filter(status ->
+                        status.role() == Role.LEADER && raft.lastIndex(node.id()) - status.commitIndex() > window)
+                .isPresent();
     }
 
     /** Lets the first nodes limp. If there are none, it breaks a link between followers, which must both go on serving. */

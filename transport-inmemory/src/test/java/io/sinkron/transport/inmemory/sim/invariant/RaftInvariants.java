@@ -141,6 +141,11 @@ public final class RaftInvariants implements WorldObserver {
         return !known.isEmpty() && known.stream().noneMatch(group -> ElectionHistory.isMajority(group, present));
     }
 
+    /** Returns the last index in a running node's log. */
+    public long lastIndex(NodeId node) {
+        return shadows.get(node).memory.lastIndex();
+    }
+
     @Override
     public void started(NodeId node, LogStore.Recovered recovered) {
         Shadow shadow = shadows.get(node);
