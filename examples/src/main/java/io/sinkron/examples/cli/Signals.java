@@ -6,6 +6,7 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import jdk.jfr.FlightRecorder;
 
 /**
  * Handles the signals that this process gets, until it is closed. The JDK's only means is {@code sun.misc.Signal}; the compiler warns of its
@@ -34,8 +35,10 @@ final class Signals implements AutoCloseable {
                             return m.invoke(handler, args);
                         }
                         Object got = args[0];
-                        handler.accept(
-                                new Signal((String) type.getMethod("getName").invoke(got), (int) number.invoke(got)));
+                        String name = (String) type.getMethod("getName").invoke(got);
+                        if (!isUsedByFlightRecorder(name)) {
+                            handler.accept(new Signal(name, (int) number.invoke(got)));
+                        }
                         return null;
                     });
             for (String name : names) {
@@ -50,6 +53,17 @@ final class Signals implements AutoCloseable {
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("This Java runtime lacks the module jdk.unsupported", e);
         }
+    }
+
+    /**
+     * The flight recorder samples a thread by sending it SIGUSR2, unless {@code _JAVA_SR_SIGNUM} names another signal.
+     * A handler can't tell who has sent a signal, and a recording can start at any time.
+     */
+    private static boolean isUsedByFlightRecorder(String name) {
+        return name.equals("USR2")
+                && System.getenv("_JAVA_SR_SIGNUM") == null
+                && ModuleLayer.boot().findModule("jdk.jfr").isPresent()
+                && FlightRecorder.isInitialized();
     }
 
     private static void invoke(Method handle, Object signal, Object before) {

@@ -233,6 +233,42 @@ class LockRunTest {
         }
     }
 
+    @Test
+    void theFlightRecordersSignalsDoNotReachTheJob() throws Exception {
+        try (Program program = signalWithUsr2(Map.of("JAVA_TOOL_OPTIONS", recorderOption()))) {
+            // Each signal is handled on a new thread, so the next one could overtake it.
+            Thread.sleep(500);
+            program.signal("TERM");
+            assertEquals(5, program.await(PATIENCE));
+            assertFalse(program.out().contains("USR2"));
+        }
+    }
+
+    @Test
+    void usr2ReachesTheJobUnlessTheFlightRecorderUsesIt() throws Exception {
+        Map<String, String> withAnotherSignal = Map.of("JAVA_TOOL_OPTIONS", recorderOption(), "_JAVA_SR_SIGNUM", "40");
+        for (Map<String, String> environment : List.of(Map.<String, String>of(), withAnotherSignal)) {
+            try (Program program = signalWithUsr2(environment)) {
+                program.awaitLine("USR2"::equals, PATIENCE);
+                program.signal("TERM");
+                assertEquals(5, program.await(PATIENCE));
+            }
+        }
+    }
+
+    private String recorderOption() {
+        return "-XX:StartFlightRecording=settings=profile,filename=" + directory.resolve("run.jfr");
+    }
+
+    private static Program signalWithUsr2(Map<String, String> environment) throws Exception {
+        String job = "trap 'echo USR2' USR2; trap 'exit 5' TERM; echo ready; while :; do sleep 0.05; done";
+        Program program = Program.start(
+                environment, "lock", "run", "--url", url(nodes.httpPort(0)), "usr2", "--", "sh", "-c", job);
+        program.awaitLine("ready"::equals, PATIENCE);
+        program.signal("USR2");
+        return program;
+    }
+
     /** Under nohup, or in the background of a script, a process ignores some signals, and so does whatever it starts. */
     private static boolean isIgnoredHere(int signal) throws IOException {
         Path status = Path.of("/proc/self/status");
