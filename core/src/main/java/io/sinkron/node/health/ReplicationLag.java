@@ -27,6 +27,9 @@ final class ReplicationLag {
     private long lastBehindNanos;
     private boolean isLagging;
 
+    /** Before the member first catches up, its lag comes from the time that it was down, not from the load. */
+    private boolean hasCaughtUpOnce;
+
     void leaderCommitted(long commitIndex, long now) {
         if (missing.isEmpty() || now - missing.getLast().nanos >= SAMPLE_NANOS) {
             if (missing.size() == MAX_SAMPLES) {
@@ -37,14 +40,16 @@ final class ReplicationLag {
     }
 
     void judge(long commitIndex, boolean isDiskSlow, long now) {
+        int samples = missing.size();
         while (!missing.isEmpty() && missing.getFirst().commitIndex <= commitIndex) {
             missing.removeFirst();
         }
         if (!missing.isEmpty() && now - missing.getFirst().nanos >= NEAR_NANOS) {
             lastBehindNanos = now;
             isLagging |= isDiskSlow && now - missing.getFirst().nanos >= FAR_NANOS;
-        } else if (!isDiskSlow || now - lastBehindNanos >= KEEP_UP_NANOS) {
+        } else if (!isDiskSlow || !hasCaughtUpOnce || now - lastBehindNanos >= KEEP_UP_NANOS) {
             isLagging = false;
+            hasCaughtUpOnce |= missing.size() < samples;
         }
     }
 

@@ -87,6 +87,20 @@ class LaggingMemberTest {
     }
 
     @Test
+    void aRestartedMemberIsReadySoonAfterItHasCaughtUp() {
+        three.machine(slow).crash(false);
+        lockRepeatedly(32, 8);
+        three.machine(slow).start();
+        Duration started = three.now();
+        three.until(() -> three.machine(slow).process().isPresent()
+                && cluster(slow).status().commitIndex()
+                        == cluster(leader).status().commitIndex());
+        assertTrue(three.now().minus(started).toSeconds() > 12, "it was never far behind");
+        three.pass(Duration.ofSeconds(6));
+        assertTrue(cluster(slow).isReady());
+    }
+
+    @Test
     void aMemberThatCatchesUpAfterEachBurstStaysInTheView() {
         long epoch = cluster(leader).status().view().epoch();
         for (int burst = 0; burst < 3; burst++) {
