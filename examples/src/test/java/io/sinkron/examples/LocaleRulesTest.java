@@ -34,7 +34,8 @@ class LocaleRulesTest {
 
     @Test
     void noModuleDependsOnTheMachinesLocaleOrCharacterSet() throws IOException {
-        List<Path> sources = sources();
+        List<Path> sources = sources(Path.of(".."));
+        sources.addAll(sources(Path.of(".")));
         assertTrue(
                 sources.size() > 300,
                 () -> "not all modules are in " + Path.of("..").toAbsolutePath());
@@ -50,9 +51,9 @@ class LocaleRulesTest {
         assertEquals(List.of(), found);
     }
 
-    private static List<Path> sources() throws IOException {
+    private static List<Path> sources(Path parentOfModules) throws IOException {
         List<Path> sources = new ArrayList<>();
-        try (DirectoryStream<Path> modules = Files.newDirectoryStream(Path.of(".."))) {
+        try (DirectoryStream<Path> modules = Files.newDirectoryStream(parentOfModules)) {
             for (Path module : modules) {
                 Path main = module.resolve("src/main/java");
                 if (Files.isDirectory(main)) {
