@@ -11,11 +11,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.DeferredImportSelector;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.annotation.Order;
+import org.springframework.core.type.AnnotationMetadata;
 
 /** Starts small applications with the starter. */
 final class Apps {
@@ -23,8 +26,20 @@ final class Apps {
 
     private Apps() {}
 
-    @ImportAutoConfiguration({SinkronAutoConfiguration.class, AopAutoConfiguration.class})
+    @Import(StarterImports.class)
     static class Starter {}
+
+    /**
+     * Imports the starter after the application's beans and before other auto-configurations. With
+     * {@code @ImportAutoConfiguration}, each start would spend a third of its time on Spring Boot's metadata.
+     */
+    @Order(0)
+    static class StarterImports implements DeferredImportSelector {
+        @Override
+        public String[] selectImports(AnnotationMetadata importer) {
+            return new String[] {SinkronAutoConfiguration.class.getName(), AopAutoConfiguration.class.getName()};
+        }
+    }
 
     /**
      * Starts an application.

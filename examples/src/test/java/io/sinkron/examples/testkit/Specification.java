@@ -29,9 +29,10 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class Specification {
     private static final String URI = "https://specification.invalid/api_spec.yaml";
     private static final List<String> METHODS = List.of("get", "put", "post", "delete");
+    private static final JsonNode PUBLISHED = read();
 
     private final JsonNode document;
-    private final SchemaRegistry registry;
+    private final Schema root;
     private final Map<String, Schema> schemas = new ConcurrentHashMap<>();
 
     /** The document that the server serves. */
@@ -39,11 +40,16 @@ public final class Specification {
         document = published();
         tighten(document);
         String json = document.toString();
-        registry = SchemaRegistry.withDialect(Dialects.getOpenApi31(), b -> b.schemas(Map.of(URI, json)));
+        root = SchemaRegistry.withDialect(Dialects.getOpenApi31(), b -> b.schemas(Map.of(URI, json)))
+                .getSchema(SchemaLocation.of(URI));
     }
 
     /** Returns the document as users get it. */
     public static JsonNode published() {
+        return PUBLISHED.deepCopy();
+    }
+
+    private static JsonNode read() {
         try {
             return new YAMLMapper().readTree(new String(Api.specification(), StandardCharsets.UTF_8));
         } catch (IOException e) {
@@ -143,7 +149,7 @@ public final class Specification {
     }
 
     private List<String> errors(String pointer, JsonNode value) {
-        Schema schema = schemas.computeIfAbsent(pointer, at -> registry.getSchema(SchemaLocation.of(URI + "#" + at)));
+        Schema schema = schemas.computeIfAbsent(pointer, at -> root.getRefSchema(SchemaLocation.Fragment.of(at)));
         return schema.validate(value).stream().map(Object::toString).toList();
     }
 
