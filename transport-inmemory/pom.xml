@@ -15,6 +15,7 @@
   <description>Clusters of Sinkron nodes within one process, for tests: with partitions, crashes and a simulator that decides them from a seed.</description>
 
   <properties>
+    <test.forks.first>2</test.forks.first>
     <test.compiler.level.slow>4</test.compiler.level.slow>
   </properties>
 
