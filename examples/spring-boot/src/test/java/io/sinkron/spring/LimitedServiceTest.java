@@ -5,13 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.BadRequestException;
+import io.sinkron.FreePorts;
 import io.sinkron.Sinkron;
 import io.sinkron.TestAuthority;
 import io.sinkron.transport.netty.NettyTransport;
 import io.sinkron.transport.netty.TlsOptions;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
@@ -126,9 +125,7 @@ class LimitedServiceTest {
     }
 
     private static String freeAddress() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return "127.0.0.1:" + socket.getLocalPort();
-        }
+        return "127.0.0.1:" + FreePorts.next();
     }
 
     private static List<Object> parts(Object... more) {

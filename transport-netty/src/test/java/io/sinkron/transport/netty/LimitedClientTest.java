@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.BadRequestException;
 import io.sinkron.Bytes;
 import io.sinkron.Codec;
+import io.sinkron.FreePorts;
 import io.sinkron.Sinkron;
 import io.sinkron.Subscription;
 import io.sinkron.TestAuthority;
@@ -23,8 +24,6 @@ import io.sinkron.queue.QueueConsumer;
 import io.sinkron.spi.ForwardingTransport;
 import io.sinkron.spi.Transport;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -72,9 +71,7 @@ class LimitedClientTest {
     }
 
     private static String freeAddress() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return "127.0.0.1:" + socket.getLocalPort();
-        }
+        return "127.0.0.1:" + FreePorts.next();
     }
 
     private static Transport transport(String... words) throws Exception {
