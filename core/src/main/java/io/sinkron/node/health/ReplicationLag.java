@@ -24,11 +24,20 @@ final class ReplicationLag {
     /** The leader's commit indexes that this member has not reached yet, oldest first. */
     private final ArrayDeque<Sample> missing = new ArrayDeque<>();
 
+    private long lastHeardNanos;
     private long lastBehindNanos;
     private boolean isLagging;
 
-    /** Before the member first catches up, its lag comes from the time that it was down, not from the load. */
-    private boolean hasCaughtUpOnce;
+    /** False after a start or a cut, while the lag comes from the member's absence and not from the load. */
+    private boolean hasCaughtUp;
+
+    void heardLeader(long now) {
+        if (!isLagging && now - lastHeardNanos >= NEAR_NANOS) {
+            hasCaughtUp = false;
+            missing.clear();
+        }
+        lastHeardNanos = now;
+    }
 
     void leaderCommitted(long commitIndex, long now) {
         if (missing.isEmpty() || now - missing.getLast().nanos >= SAMPLE_NANOS) {
@@ -47,9 +56,9 @@ final class ReplicationLag {
         if (!missing.isEmpty() && now - missing.getFirst().nanos >= NEAR_NANOS) {
             lastBehindNanos = now;
             isLagging |= isDiskSlow && now - missing.getFirst().nanos >= FAR_NANOS;
-        } else if (!isDiskSlow || !hasCaughtUpOnce || now - lastBehindNanos >= KEEP_UP_NANOS) {
+        } else if (!isDiskSlow || !hasCaughtUp || now - lastBehindNanos >= KEEP_UP_NANOS) {
             isLagging = false;
-            hasCaughtUpOnce |= missing.size() < samples;
+            hasCaughtUp |= missing.size() < samples;
         }
     }
 

@@ -91,6 +91,19 @@ class LaggingMemberTest {
         three.machine(slow).crash(false);
         lockRepeatedly(32, 8);
         three.machine(slow).start();
+        assertReadySoonAfterALongCatchUp();
+    }
+
+    @Test
+    void aMemberThatWasCutOffIsReadySoonAfterItHasCaughtUp() {
+        lockRepeatedly(4, 2);
+        three.isolate(slow);
+        lockRepeatedly(32, 8);
+        three.heal();
+        assertReadySoonAfterALongCatchUp();
+    }
+
+    private void assertReadySoonAfterALongCatchUp() {
         Duration started = three.now();
         three.until(() -> three.machine(slow).process().isPresent()
                 && cluster(slow).status().commitIndex()
