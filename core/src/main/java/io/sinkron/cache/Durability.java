@@ -6,6 +6,9 @@ public enum Durability {
     BACKED_UP,
     /** When main memory has it. */
     WRITE_THROUGH,
-    /** At once; lost if this node dies before it is written back. Other nodes see it only after main memory has it. */
+    /**
+     * At once; lost if this node dies or loses its lease before it is written back, which takes longer on a slow disk.
+     * Other nodes see it only after main memory has it.
+     */
     WRITE_BACK
 }
