@@ -1,5 +1,6 @@
 package io.sinkron.transport.inmemory.planted;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,6 +29,8 @@ final class Hunt {
     /** Marks the lines that are for the one who asked. */
     static final String MARK = "planted> ";
 
+    private static final String CLASS_PATH = "java.class.path";
+
     private Hunt() {}
 
     /** Hunts one bug after the other. */
@@ -48,8 +51,11 @@ final class Hunt {
     private static Optional<String> hunt(String id, String directories, List<String> steps)
             throws IOException, ReflectiveOperationException {
         ClassLoader before = Thread.currentThread().getContextClassLoader();
+        String classPath = System.getProperty(CLASS_PATH);
         try (BugLoader loader = new BugLoader(HuntProcess.places(directories))) {
             Thread.currentThread().setContextClassLoader(loader);
+            // Some tests start JVMs, which need the same classes.
+            System.setProperty(CLASS_PATH, directories + File.pathSeparator + classPath);
             for (String step : steps) {
                 String[] words = step.split(":");
                 Optional<String> found = switch (words[0]) {
@@ -65,14 +71,13 @@ final class Hunt {
             return Optional.empty();
         } finally {
             Thread.currentThread().setContextClassLoader(before);
+            System.setProperty(CLASS_PATH, classPath);
         }
     }
 
     private static Optional<String> inPackage(String name) {
         List<Class<?>> tests = new ArrayList<>(ReflectionSupport.findAllClassesInPackage(
-                name,
-                type -> type.getPackageName().equals(name) && !type.isMemberClass(),
-                type -> type.endsWith("Test") && !type.contains("Planted") || type.endsWith("Properties")));
+                name, type -> type.getPackageName().equals(name) && !type.isMemberClass(), Hunt::canFindBugs));
         tests.sort(Comparator.comparingInt(Hunt::cost).thenComparing(Class::getName));
         for (Class<?> test : tests) {
             Optional<String> found = inClass(test);
@@ -81,6 +86,13 @@ final class Hunt {
             }
         }
         return Optional.empty();
+    }
+
+    /** {@code ThreadRulesTest} reads the class files of the working directory's module, which never contain the bug. */
+    private static boolean canFindBugs(String type) {
+        return (type.endsWith("Test") || type.endsWith("Properties"))
+                && !type.contains("Planted")
+                && !type.endsWith(".ThreadRulesTest");
     }
 
     private static int cost(Class<?> test) {

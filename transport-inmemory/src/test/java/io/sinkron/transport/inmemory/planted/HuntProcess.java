@@ -16,19 +16,25 @@ import java.util.stream.Stream;
 /** Starts {@link Hunt} in a JVM of its own and ends it as soon as it has what was asked for, or its time is over. */
 final class HuntProcess {
     private final Path directory;
+    private final String module;
 
-    /** @param directory for the arguments and the output of each process */
-    HuntProcess(Path directory) {
+    /**
+     * Creates a starter of hunts.
+     *
+     * @param directory for the arguments and the output of each process
+     * @param module the working directory, because tests read files of their module
+     */
+    HuntProcess(Path directory, String module) {
         this.directory = directory;
+        this.module = module;
     }
 
     /**
      * The output of a process.
      *
      * @param lines those with {@link Hunt#MARK}, without it
-     * @param isInTime whether it came to its end, or was ended because it had found something
      */
-    record Outcome(List<String> lines, boolean isInTime) {
+    record Outcome(List<String> lines) {
         /** Returns the rest of the first line with this prefix, or an empty text. */
         String after(String beginning) {
             return lines.stream()
@@ -83,22 +89,21 @@ final class HuntProcess {
         command.add("@" + arguments);
         command.add(Hunt.class.getName());
         command.addAll(hunts);
-        // The tests of core read files of their module.
         Process process = new ProcessBuilder(command)
-                .directory(project().resolve("core").toFile())
+                .directory(project().resolve(module).toFile())
                 .redirectErrorStream(true)
                 .start();
         Thread alarm = new Thread(() -> endLater(process, budget), "planted-alarm");
         alarm.setDaemon(true);
         alarm.start();
         List<String> lines = new ArrayList<>();
-        boolean isComplete = read(process, name, lines, endsAtFirst);
+        read(process, name, lines, endsAtFirst);
         process.destroyForcibly().waitFor();
         alarm.interrupt();
-        return new Outcome(lines, isComplete || process.exitValue() == 0);
+        return new Outcome(lines);
     }
 
-    private boolean read(Process process, String name, List<String> lines, boolean endsAtFirst) throws IOException {
+    private void read(Process process, String name, List<String> lines, boolean endsAtFirst) throws IOException {
         try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
                 var log = Files.newBufferedWriter(directory.resolve(name + ".log"))) {
             for (String line = output.readLine(); line != null; line = output.readLine()) {
@@ -107,7 +112,7 @@ final class HuntProcess {
                 if (line.startsWith(Hunt.MARK)) {
                     lines.add(line.substring(Hunt.MARK.length()));
                     if (endsAtFirst && line.startsWith(Hunt.MARK + "first ")) {
-                        return true;
+                        return;
                     }
                 }
             }
@@ -116,7 +121,6 @@ final class HuntProcess {
                 throw e; // otherwise it was ended while its output was read
             }
         }
-        return false;
     }
 
     private static void endLater(Process process, Duration budget) {

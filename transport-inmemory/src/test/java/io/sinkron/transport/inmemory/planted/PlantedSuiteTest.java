@@ -33,6 +33,10 @@ class PlantedSuiteTest {
             Math.round(Double.parseDouble(System.getProperty("sinkron.planted.minutes", "10")) * 60));
     private static final Duration TESTS_BUDGET = Duration.ofMinutes(10);
     private static final Duration SEARCH_BUDGET = Duration.ofMinutes(10);
+
+    /** The tests must all pass without a bug. Otherwise, one that always fails would seem to find every bug. */
+    private static final Duration CONTROL_BUDGET = Duration.ofMinutes(30);
+
     private static final int PARALLEL = Integer.getInteger("sinkron.planted.parallel", 2);
 
     private static final List<String> FLAGS = List.of("-Xmx1500m", "-XX:+UseSerialGC");
@@ -40,7 +44,8 @@ class PlantedSuiteTest {
             new PlantedBug("none", "no bug", "", "io.sinkron.machine.raft.ElectionTest", List.of());
 
     private final Path directory = Path.of("target", "planted").toAbsolutePath();
-    private final HuntProcess processes = new HuntProcess(directory);
+    private final HuntProcess processes = new HuntProcess(directory, "core");
+    private final HuntProcess nettyProcesses = new HuntProcess(directory, "transport-netty");
     private final List<Path> nettyTests = new ArrayList<>();
 
     private record Row(PlantedBug bug, Optional<String> foundBy, String simulator) {
@@ -68,7 +73,7 @@ class PlantedSuiteTest {
             for (PlantedBug bug : bugs) {
                 classes.add(broken.plant(bug));
             }
-            if (bugs.stream().anyMatch(bug -> bug.hunks().size() > 0 && bug.isInNetty())) {
+            if (bugs.stream().anyMatch(bug -> bug == NONE || bug.isInNetty())) {
                 Path sources = HuntProcess.project().resolve("transport-netty/src/test/java");
                 nettyTests.add(broken.compileTree("netty-tests", sources));
             }
@@ -112,8 +117,10 @@ class PlantedSuiteTest {
         boolean isNetty = bug != NONE && bug.isInNetty();
         List<Path> places = new ArrayList<>(List.of(classes));
         places.addAll(isNetty ? nettyTests : List.of());
-        Optional<String> found =
-                tests(bug, places, isNetty ? List.of("package:io.sinkron.transport.netty") : TESTS, TESTS_BUDGET);
+        Optional<String> found = tests(bug, places, isNetty ? NETTY_TESTS : TESTS, TESTS_BUDGET);
+        if (found.isEmpty() && bug == NONE) {
+            found = tests(bug, nettyTests, NETTY_TESTS, TESTS_BUDGET);
+        }
         if (found.isEmpty() && !isNetty) {
             found = tests(bug, places, List.of("package:io.sinkron.machine.raft.search"), SEARCH_BUDGET);
         }
@@ -135,14 +142,20 @@ class PlantedSuiteTest {
             "class:io.sinkron.SingleNodeTest",
             "class:io.sinkron.StorageFailureTest");
 
+    private static final List<String> NETTY_TESTS = List.of("package:io.sinkron.transport.netty");
+
     private Optional<String> tests(PlantedBug bug, List<Path> places, List<String> steps, Duration budget)
             throws IOException, InterruptedException {
         List<String> all = new ArrayList<>(List.of("class:" + bug.test()));
         all.addAll(steps);
-        String name = bug.id() + "-" + steps.size();
-        HuntProcess.Outcome outcome =
-                processes.run(name, List.of(HuntProcess.hunt(bug.id(), places, all)), FLAGS, budget, true);
+        String name = bug.id() + "-" + steps.get(0).replaceFirst(".*\\.", "");
+        List<String> hunts = List.of(HuntProcess.hunt(bug.id(), places, all));
+        HuntProcess.Outcome outcome = (steps.equals(NETTY_TESTS) ? nettyProcesses : processes)
+                .run(name, hunts, FLAGS, bug == NONE ? CONTROL_BUDGET : budget, true);
         String first = outcome.after("first ");
+        if (bug == NONE && first.isEmpty() && outcome.count("missed ") == 0) {
+            return Optional.of("the tests did not finish: see " + name + ".log");
+        }
         return first.isEmpty() ? Optional.empty() : Optional.of(first);
     }
 
