@@ -27,6 +27,7 @@ class StorageWriterTest {
     private int room = Integer.MAX_VALUE;
 
     private int tries = Integer.MAX_VALUE;
+    private long stateRoom = Long.MAX_VALUE;
 
     private final LogStore store = new LogStore() {
         private void step(String what) throws IOException {
@@ -67,6 +68,11 @@ class StorageWriterTest {
         }
 
         @Override
+        public long stateRoomBytes() {
+            return stateRoom;
+        }
+
+        @Override
         public void close() {
             done.add("close");
         }
@@ -104,6 +110,15 @@ class StorageWriterTest {
         writer.stop();
         writer.run();
         assertEquals(List.of("append", "sync", "persisted 2"), done);
+    }
+
+    @Test
+    void theRoomOnTheDiskIsReportedBeforeTheFirstWrite() {
+        stateRoom = 4_096;
+        writer.submit(entries(1, 0, 10, 1));
+        writer.stop();
+        writer.run();
+        assertEquals(List.of("room 4096", "append", "sync", "persisted 1"), done);
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.sinkron.runtime;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
@@ -58,6 +59,24 @@ class ThreadStartsTest {
         IS_AT_LIMIT.set(false);
         roomy.execute(() -> ran.add(2));
         assertEquals(List.of(1, 2), List.of(ran.take(), ran.take()));
+    }
+
+    @Test
+    void aWorkerThatDiesIsReportedAndReplaced() {
+        List<Runnable> planned = new ArrayList<>();
+        List<Throwable> reported = new ArrayList<>();
+        ThreadGroup group = new ThreadGroup("workers") {
+            @Override
+            public void uncaughtException(Thread thread, Throwable failure) {
+                reported.add(failure);
+            }
+        };
+        Error noThread = new OutOfMemoryError("unable to create native thread");
+        new ThreadStarts((nanos, step) -> planned.add(step), () -> ran.add(1))
+                .workerDied(new Thread(group, () -> {}), noThread);
+        assertEquals(List.of(noThread), reported);
+        planned.forEach(Runnable::run);
+        assertEquals(List.of(1), List.copyOf(ran));
     }
 
     @Test

@@ -91,6 +91,17 @@ class EntryFormatProperties {
                 new EntryFormat<>(reader, MAX_VALUE_BYTES, () -> FeatureLevel.HIGHEST).refreshMillis(read));
     }
 
+    /** A refresh relies on this to tell a renewed value from a later write of an equal one. */
+    @Property
+    void aValueHasATimeExactlyIfALaterWriteHasOtherBytes(
+            @ForAll boolean isIdle, @ForAll boolean isLoaded, @ForAll boolean expires) {
+        EntryFormat<String, String> format = format(isIdle ? 500 : 0);
+        long ttl = expires ? 60_000 : 0;
+        Bytes first = stored(format, "a longer value", isLoaded, ttl, NOW).bytes();
+        Bytes later = stored(format, "a longer value", isLoaded, ttl, NOW + 1).bytes();
+        assertEquals(!first.equals(later), EntryFormat.hasTime(first));
+    }
+
     @Example
     void theLongestValueCanBeLoaded() {
         String longest = "x".repeat(MAX_VALUE_BYTES - 9);
