@@ -31,20 +31,20 @@ final class ReplicationLag {
     /** False after a start or a cut, while the lag comes from the member's absence and not from the load. */
     private boolean hasCaughtUp;
 
-    void heardLeader(long now) {
+    void heardLeader(long leaderIndex, long ownIndex, long now) {
+        long missingSince = now;
         if (!isLagging && now - lastHeardNanos >= NEAR_NANOS) {
+            // The time without a leader is not lag, but the lag from before it still counts.
+            missingSince -= lagNanos();
             hasCaughtUp = false;
             missing.clear();
         }
         lastHeardNanos = now;
-    }
-
-    void leaderCommitted(long commitIndex, long now) {
-        if (missing.isEmpty() || now - missing.getLast().nanos >= SAMPLE_NANOS) {
+        if (leaderIndex > ownIndex && (missing.isEmpty() || now - missing.getLast().nanos >= SAMPLE_NANOS)) {
             if (missing.size() == MAX_SAMPLES) {
                 missing.removeFirst();
             }
-            missing.addLast(new Sample(commitIndex, now));
+            missing.addLast(new Sample(leaderIndex, missingSince));
         }
     }
 
@@ -53,13 +53,18 @@ final class ReplicationLag {
         while (!missing.isEmpty() && missing.getFirst().commitIndex <= commitIndex) {
             missing.removeFirst();
         }
-        if (!missing.isEmpty() && now - missing.getFirst().nanos >= NEAR_NANOS) {
+        if (lagNanos() >= NEAR_NANOS) {
             lastBehindNanos = now;
-            isLagging |= isDiskSlow && now - missing.getFirst().nanos >= FAR_NANOS;
+            isLagging |= isDiskSlow && lagNanos() >= FAR_NANOS;
         } else if (!isDiskSlow || !hasCaughtUp || now - lastBehindNanos >= KEEP_UP_NANOS) {
             isLagging = false;
             hasCaughtUp |= missing.size() < samples;
         }
+    }
+
+    /** Returns the lag at the leader's last message. */
+    private long lagNanos() {
+        return missing.isEmpty() ? 0 : lastHeardNanos - missing.getFirst().nanos;
     }
 
     /** Whether this member has fallen far behind while its disk was slow, and doesn't keep up yet. */

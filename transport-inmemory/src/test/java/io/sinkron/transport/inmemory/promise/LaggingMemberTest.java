@@ -14,6 +14,8 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A follower's disk needs a second for each write. Few entries may be in flight, so a small load outpaces it. */
 class LaggingMemberTest {
@@ -99,6 +101,17 @@ class LaggingMemberTest {
         lockRepeatedly(4, 2);
         three.isolate(slow);
         lockRepeatedly(32, 8);
+        three.heal();
+        assertReadySoonAfterALongCatchUp();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 4})
+    void aCutDoesNotAddToTheLagThatTheMemberAlreadyHad(int burstSeconds) {
+        lockRepeatedly(4, 2);
+        lockRepeatedly(32, burstSeconds);
+        three.isolate(slow);
+        lockRepeatedly(16, 13);
         three.heal();
         assertReadySoonAfterALongCatchUp();
     }
