@@ -84,9 +84,5 @@ public final class KeepAlives {
     record Ended(long call, Answer answer) {}
 
     /** The result of {@link KeepAlives#due}. */
-    record Due(List<Ended> ended, List<LockMessage.KeepAlive> again) {
-        boolean isEmpty() {
-            return ended.isEmpty() && again.isEmpty();
-        }
-    }
+    record Due(List<Ended> ended, List<LockMessage.KeepAlive> again) {}
 }
