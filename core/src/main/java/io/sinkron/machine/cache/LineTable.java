@@ -122,8 +122,14 @@ public final class LineTable {
         return present == null || line == null ? null : new Found(cache, present, line);
     }
 
+    /** An object that a reader has decoded from an entry's value. */
+    public interface Reusable {
+        /** Returns the cluster time from which a read must renew or refresh the entry; {@link Long#MAX_VALUE} for never. */
+        long dueMillis();
+    }
+
     /** Stores the object that a reader has decoded from an entry's value, for {@link #decoded}. */
-    public void keep(Found found, CacheAnswer.Value value, Object decoded) {
+    public void keep(Found found, CacheAnswer.Value value, Reusable decoded) {
         found.entry.keep(value, decoded);
     }
 
@@ -132,18 +138,23 @@ public final class LineTable {
      *
      * @param mode {@link ReadMode#STALE_OK} has the same effect as {@link ReadMode#TICK}
      * @param clock as for {@link #read(Bytes, ReadMode, LongSupplier)}
-     * @return null if the entry must be read: its value has changed, it was evicted, or it has expired; its cache was
-     *     emptied; or there is no lease
+     * @return null if the entry must be read: its value has changed, it was evicted, or it is due or has expired; its
+     *     cache was emptied; or there is no lease
      */
-    public Object decoded(Found found, ReadMode mode, LongSupplier clock) {
+    public Reusable decoded(Found found, ReadMode mode, LongSupplier clock) {
         long end = lease.end();
         CacheAnswer.Value hit = found.entry.hit();
-        Object decoded = hit == null ? null : found.entry.decoded(hit);
+        Reusable decoded = hit == null ? null : (Reusable) found.entry.decoded(hit);
         if (decoded == null || found.generation.hit() != found.present) {
             return null;
         }
         long now = lease.now(mode, end, clock);
         if (!ReadLease.holds(end, now) || isExpired(hit.expiresAtMillis(), now)) {
+            return null;
+        }
+        // By the coarse time, a read could miss a renewal, and the entry would expire too early.
+        if (decoded.dueMillis() != Long.MAX_VALUE
+                && clusterMillis(mode == ReadMode.STRICT ? now : clock.getAsLong()) >= decoded.dueMillis()) {
             return null;
         }
         // The generation belongs to all entries of the cache, so it stays recent with a part of their hits.
@@ -493,10 +504,6 @@ public final class LineTable {
         /** Returns a value, null if there is none. */
         CacheAnswer.Value get(Bytes key) {
             return values.get(key);
-        }
-
-        int size() {
-            return values.size();
         }
     }
 

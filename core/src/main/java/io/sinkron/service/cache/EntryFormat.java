@@ -234,6 +234,17 @@ final class EntryFormat<K, V> {
                 : endMillis - lifeMillis + config.refreshAfter().toMillis();
     }
 
+    /** Returns the cluster time from which a read may have to renew this value; {@link Long#MAX_VALUE} for never. */
+    long renewalMillis(Value read) {
+        if (idleMillis == 0 || read.expiresAtMillis() == 0 || (read.value().at(0) & IDLE) == 0) {
+            return Long.MAX_VALUE;
+        }
+        long endMillis = read.value().buffer().getLong(1);
+        return endMillis == 0 || endMillis > read.expiresAtMillis()
+                ? read.expiresAtMillis() - idleMillis
+                : Long.MAX_VALUE;
+    }
+
     /** How long the line of an entry has to live from now on that is used now; 0 if it needn't be written for that. */
     long renewedMillis(Bytes stored, long leftMillis, long clusterMillis) {
         if (idleMillis == 0 || (stored.at(0) & IDLE) == 0 || leftMillis >= idleMillis) {

@@ -495,6 +495,31 @@ class CacheCallsTest {
     }
 
     @Test
+    void anIdleEntryIsDecodedOnceBetweenItsRenewalsUntilItsLifeEnds() {
+        CoherentCache<String, String> cache =
+                open(options -> options.maxIdle(ofSeconds(10)).timeToLive(ofSeconds(40)));
+        cache.put("k", "v");
+        for (int round = 1; round <= 7; round++) {
+            assertEquals(Optional.of("v"), cache.get("k"));
+            assertSame(cache.get("k").orElseThrow(), cache.get("k").orElseThrow());
+            assertEquals(3L * round, cache.statistics().hits());
+            node.pass(6_000);
+        }
+        assertEquals(Optional.empty(), cache.get("k"));
+    }
+
+    @Test
+    void aHitThatStartsARefreshCountsOnce() {
+        CoherentCache<String, String> cache =
+                open(options -> options.loader(key -> "v").refreshAfter(ofSeconds(5)));
+        assertEquals(cache.get("k"), cache.get("k"));
+        node.pass(6_000);
+        long hits = cache.statistics().hits();
+        assertEquals(Optional.of("v"), cache.get("k"));
+        assertEquals(hits + 1, cache.statistics().hits());
+    }
+
+    @Test
     void aReadWhoseRenewalIsOvertakenKeepsItsOwnVersion() {
         CoherentCache<String, String> cache = open(options -> options.maxIdle(ofSeconds(10)));
         long version = cache.put("k", "v");
