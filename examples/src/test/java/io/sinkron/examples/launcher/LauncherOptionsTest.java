@@ -70,6 +70,17 @@ class LauncherOptionsTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"1, max, false", "2, max, true", "64, 100000, false", "64, 150000, true", "64, 200000, true"})
+    void aServerWithTwoProcessorsHasTheOptimizingCompiler(int processors, String quota, boolean optimizes)
+            throws Exception {
+        script("bin/nproc", "echo " + processors);
+        write("cgroup/cpu.max", quota + " 100000\n");
+        assertEquals(optimizes ? List.of(SERIAL) : List.of(SERIAL, C1), options("server"));
+        assertEquals(optimizes, !options("-Xmx1g", "server").contains(C1));
+        assertEquals(List.of(SERIAL, C1), options("lock", "show", "server"));
+    }
+
+    @ParameterizedTest
     @CsvSource({
         "-XX:+UseG1GC, " + C1,
         "-Xmx8g, " + C1,
@@ -129,7 +140,11 @@ class LauncherOptionsTest {
     }
 
     private List<String> options() throws Exception {
-        Program program = run(0, "server");
+        return options("demo");
+    }
+
+    private List<String> options(String... arguments) throws Exception {
+        Program program = run(0, arguments);
         assertEquals(List.of(), program.err());
         return program.out().subList(0, program.out().indexOf("-jar"));
     }
