@@ -56,11 +56,6 @@ final class ClientOptions {
         return new ApiClient(urls.stream().map(this::checked).toList(), token(), trust());
     }
 
-    /** Returns the trusted certificates, if the options name any. */
-    Optional<Path> tlsAuthority() {
-        return Optional.ofNullable(tlsAuthority);
-    }
-
     private Optional<String> token() {
         if (tokenFile == null) {
             return Optional.empty();
