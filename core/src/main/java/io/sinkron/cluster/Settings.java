@@ -69,6 +69,7 @@ public record Settings(Map<Setting, Long> values) {
      * @throws IllegalArgumentException if the value is out of the setting's own range
      */
     public Optional<String> objection(Setting setting, long value) {
+        // Protocol text: snapshots store these objections, so they must not change.
         Settings next = with(setting, value);
         boolean isElection = setting == Setting.ELECTION_MIN_MILLIS || setting == Setting.ELECTION_MAX_MILLIS;
         if (isElection && next.get(Setting.ELECTION_MIN_MILLIS) >= next.get(Setting.ELECTION_MAX_MILLIS)) {

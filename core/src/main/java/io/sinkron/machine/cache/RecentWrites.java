@@ -38,6 +38,7 @@ public final class RecentWrites {
     public static final int MAX_RECORDS = MAX_LISTS + 1 + 2 * MAX_RECENT;
 
     /** The answer to a write whose key is among the hashes. */
+    // Protocol text: clients compare it, including its number, so it must not change.
     static final Refusal FORGOTTEN =
             new Refusal.OutcomeUnknown("a write with this idempotency key was made, and more than " + MAX_RECENT
                     + " others have followed it, so its answer is forgotten; this call had no effect. Read the key");

@@ -49,6 +49,7 @@ public final class AnswerTable {
      * Replaces an answer of a store that is not kept. Queue owners and caches then do what they do when an external
      * store's answer is lost.
      */
+    // Protocol text: snapshots store it and Stores compares it, so it must not change.
     public static final Refusal NOT_KEPT =
             new Refusal.OutcomeUnknown("the answer of the replicated store was not kept");
 
