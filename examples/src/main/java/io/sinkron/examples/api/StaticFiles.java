@@ -42,11 +42,6 @@ final class StaticFiles implements Handler {
             "Referrer-Policy",
             "no-referrer");
 
-    /** Whether a request is for a file, and not for a route of the API. */
-    static boolean isFile(Request request) {
-        return request.method().equals("GET") && find(request.rawPath()) != null;
-    }
-
     @Override
     public Pending<Response> handle(Request request) {
         byte[] file = find(request.rawPath());
