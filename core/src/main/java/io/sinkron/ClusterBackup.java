@@ -102,7 +102,7 @@ public final class ClusterBackup {
         }
         if (voters.size() > Configuration.MAX_VOTERS) {
             throw new IllegalArgumentException(
-                    voters.size() + " peers, allowed are at most " + Configuration.MAX_VOTERS);
+                    "there are " + voters.size() + " peers, but at most " + Configuration.MAX_VOTERS + " are allowed");
         }
         return ClusterRecovery.recover(open(directory), Optional.of(self), voters);
     }

@@ -192,7 +192,8 @@ public interface Codec<T> {
                 number -> ByteBuffer.allocate(Long.BYTES).putLong(number).array(),
                 bytes -> {
                     if (bytes.length != Long.BYTES) {
-                        throw new IllegalArgumentException("a long has 8 bytes, not " + bytes.length);
+                        throw new IllegalArgumentException(
+                                "Cannot decode a long from " + bytes.length + " bytes; it needs exactly 8");
                     }
                     return ByteBuffer.wrap(bytes).getLong();
                 });
@@ -221,7 +222,8 @@ public interface Codec<T> {
             encoded.get(bytes);
             return bytes;
         } catch (CharacterCodingException e) {
-            throw new IllegalArgumentException("the text has an unpaired surrogate", e);
+            throw new IllegalArgumentException(
+                    "Cannot encode the text as UTF-8, because it has an unpaired surrogate", e);
         }
     }
 
@@ -238,7 +240,7 @@ public interface Codec<T> {
                     .decode(ByteBuffer.wrap(bytes))
                     .toString();
         } catch (CharacterCodingException e) {
-            throw new IllegalArgumentException("the bytes are not UTF-8", e);
+            throw new IllegalArgumentException("Cannot decode the text, because the bytes are not UTF-8", e);
         }
     }
 }

@@ -21,8 +21,8 @@ public record NodeId(String value) implements Comparable<NodeId> {
     public NodeId {
         Objects.requireNonNull(value, "node id");
         if (value.isEmpty() || value.length() > MAX_LENGTH) {
-            throw new IllegalArgumentException(
-                    "node id '" + value + "' has " + value.length() + " characters, allowed are 1 to " + MAX_LENGTH);
+            throw new IllegalArgumentException("node id '" + value + "' has " + value.length()
+                    + " characters, but must have between 1 and " + MAX_LENGTH);
         }
         for (int i = 0; i < value.length(); i++) {
             char c = value.charAt(i);

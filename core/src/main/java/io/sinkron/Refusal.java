@@ -43,6 +43,7 @@ public interface Refusal extends Answer {
      */
     record Unavailable(String reason, long retryAfterMillis) implements Refusal {
         /** The node that was called is about to stop. */
+        // Protocol text: clients compare it, so it must not change.
         public static final Unavailable STOPPING = new Unavailable("this node is stopping: call another one", 1_000);
 
         @Override
@@ -52,7 +53,18 @@ public interface Refusal extends Answer {
 
         @Override
         public String detail() {
-            return "Unavailable: " + reason;
+            return "Unavailable: "
+                    + switch (reason) {
+                        // Programs compare these reasons, and snapshots store them, so they are explained only here.
+                        case "queue-store" -> "the store of the queue did not answer in time";
+                        case "owner-moving" -> "the queue is being handed over to another member";
+                        case "owner-silent" -> "the member that serves the queue did not answer in time";
+                        case "the command's view or one of its sessions has ended" ->
+                            "the live members changed, or a consumer's session ended, during the call";
+                        case "the cache's memory has moved, or is about to" ->
+                            "the caches are being moved to another store";
+                        default -> reason;
+                    };
         }
 
         @Override
@@ -77,7 +89,7 @@ public interface Refusal extends Answer {
     /**
      * The request was handed on and its answer did not come in time.
      *
-     * @param detail the thing for which the call waited
+     * @param detail what happened, for the exception's message
      */
     record OutcomeUnknown(String detail) implements Refusal {
         @Override
@@ -123,7 +135,25 @@ public interface Refusal extends Answer {
 
         @Override
         public String detail() {
-            return "Overloaded: the limit " + limit + " of " + maximum + " is reached";
+            String counted = switch (limit) {
+                case "mailbox" -> "calls and messages that wait for this node";
+                case "openCalls" -> "unfinished calls of this node";
+                case "answerWindow" -> "calls since this node's oldest unfinished one";
+                case "maxWaitingCalls" -> "waiting cache calls";
+                case "maxCalls", "maxPending" -> "unfinished queue calls";
+                case "maxParked" -> "receives that wait for a message";
+                case "maxQueues" -> "queues in use at one member";
+                case "regions" -> "open caches";
+                case "groupCalls" -> "unfinished membership calls";
+                case "backups" -> "concurrent backups";
+                case "maxLogBytes" -> "bytes of log that wait for a snapshot";
+                case "maxUncommittedBytes" -> "bytes that wait for replication";
+                case "maxDepth" -> "reentrant acquisitions of one lock";
+                default -> "";
+            };
+            return "Overloaded: the limit "
+                    + (limit.contains(" ") ? "of " + maximum + " " + limit : limit + " of " + maximum) + " is reached"
+                    + (counted.isEmpty() ? "" : " (" + counted + ")");
         }
 
         @Override
@@ -163,11 +193,10 @@ public interface Refusal extends Answer {
          */
         public static String describe(long budgetBytes) {
             return budgetBytes < MEBIBYTE
-                    ? "The disk of a node has no room for more (see its log): free space there, take messages from the"
-                            + " queues or delete keys"
+                    ? "The disk of a node has no room for more data (see its log): free space there, consume"
+                            + " messages or delete cache keys"
                     : "The cluster's replicated state has reached its budget of " + budgetBytes / MEBIBYTE
-                            + " MiB: take messages from the queues or delete keys, or give every node more memory and"
-                            + " disk space";
+                            + " MiB: consume messages or delete cache keys, or give every node more memory and disk space";
         }
 
         @Override

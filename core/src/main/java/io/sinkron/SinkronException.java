@@ -38,7 +38,18 @@ public class SinkronException extends RuntimeException {
 
     /** Creates the exception of a refusal, with the findings that may be its cause at the end of the message. */
     SinkronException(Refusal refusal, List<Finding> causes) {
-        super(Objects.requireNonNull(refusal, "refusal").detail() + describe(causes, refusal.detail()));
+        this(refusal, Objects.requireNonNull(refusal, "refusal").detail(), causes);
+    }
+
+    /**
+     * Creates the exception of a refusal with a message that says more, such as the name of the queue.
+     *
+     * @param refusal the reason and its details
+     * @param message replaces the refusal's text
+     * @param causes the node's findings that may have caused the refusal, which are added to the message
+     */
+    protected SinkronException(Refusal refusal, String message, List<Finding> causes) {
+        super(message + describe(causes, message));
         this.refusal = refusal;
         this.code = refusal.code();
         this.effect = refusal.effect();

@@ -27,4 +27,15 @@ public sealed class UnavailableException extends SinkronException permits StateF
     public UnavailableException(Refusal refusal, List<Finding> causes) {
         super(refusal, causes);
     }
+
+    /**
+     * Creates the exception of a refusal with a message that says more, such as the name of the queue.
+     *
+     * @param refusal the reason and its details
+     * @param message replaces the refusal's text
+     * @param causes the node's findings that may have caused the refusal, which are added to the message
+     */
+    public UnavailableException(Refusal refusal, String message, List<Finding> causes) {
+        super(refusal, message, causes);
+    }
 }

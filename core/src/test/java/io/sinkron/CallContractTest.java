@@ -276,7 +276,7 @@ class CallContractTest {
                         arguments[i] = wrong;
                         Throwable end = end(service.getValue(), method, arguments);
                         boolean isNamed = end instanceof IllegalArgumentException
-                                && end.getMessage().matches("(?s).*(allowed|may only|must be|no setting).*");
+                                && end.getMessage().matches("(?s).*(allowed|may only|must be|must have|no setting).*");
                         if (!isNamed) {
                             faults.add(
                                     describe(service.getKey(), method, parameters[i].getName() + " ends with " + end));
@@ -329,7 +329,7 @@ class CallContractTest {
                         method,
                         Arrays.stream(types).map(wrong::get).toArray());
                 boolean isNamed = end instanceof IllegalArgumentException
-                        && end.getMessage().matches(".*(allowed|form).*");
+                        && end.getMessage().matches(".*(allowed|between|form).*");
                 if (!isNamed) {
                     faults.add(describe(Sinkron.Builder.class, method, end));
                 }

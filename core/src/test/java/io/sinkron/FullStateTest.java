@@ -45,7 +45,10 @@ class FullStateTest {
                             () -> node.queue("new", Codec.utf8()).configure(QueueSettings.defaults())));
             for (SinkronException refusal : refusals) {
                 String expected = ".*The state holds messages 8[0-9.]+ KiB, caches 98.[0-9] KiB, queues .*; largest: "
-                        + "queue 'jobs.u000aERROR' 8[0-9.]+ KiB, queue 'mails' [0-9.]+ KiB, cache 'photos' 98.[0-9] KiB";
+                        + "queue 'jobs.u000aERROR' 8[0-9.]+ KiB, queue 'mails' [0-9.]+ KiB, cache 'photos' 98.[0-9] KiB"
+                        + (refusal instanceof QueueFullException
+                                ? ". The send to queue 'jobs ERROR' had no effect"
+                                : "");
                 assertTrue(refusal.getMessage().matches(expected), refusal.getMessage());
             }
             StateContents contents = node.cluster().status().state().contents();

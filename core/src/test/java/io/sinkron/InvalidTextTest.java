@@ -117,7 +117,7 @@ class InvalidTextTest {
                         IllegalArgumentException.class,
                         () -> join(node.queues().redriveAsync("q", "r", ids, CallOptions.DEFAULT)))
                 .getMessage();
-        assertTrue(message.contains("ids") && message.contains("bytes together, allowed are"), message);
+        assertTrue(message.contains("ids") && message.contains("bytes together, but must have"), message);
     }
 
     /** The name of the thread becomes the label, and is cut for that. */

@@ -78,7 +78,7 @@ class MessageQueueTest {
         MessageQueue<String> queue = queue(test);
         IllegalArgumentException priority = assertThrows(
                 IllegalArgumentException.class, () -> queue.send(Message.of("x").priority(10)));
-        assertEquals("priority is 10, allowed are 0 to 9", priority.getMessage());
+        assertEquals("priority is 10, but must be between 0 and 9", priority.getMessage());
         assertThrows(
                 IllegalArgumentException.class, () -> ConsumerOptions.defaults().concurrency(0));
         assertThrows(IllegalArgumentException.class, () -> node.queue("a{b}", Codec.utf8()));

@@ -246,7 +246,7 @@ class SingleNodeTest {
                         .toCompletableFuture()
                         .join());
         assertEquals(
-                "timeToLive is PT0.005S, allowed are PT1S to PT1H",
+                "timeToLive is PT0.005S, but must be between PT1S and PT1H",
                 refused.getCause().getMessage());
     }
 

@@ -52,6 +52,8 @@ class TooLongRequestsTest {
         ExecutionException refused = assertThrows(
                 ExecutionException.class, () -> call.toCompletableFuture().get(20, TimeUnit.SECONDS));
         BadRequestException reason = assertInstanceOf(BadRequestException.class, refused.getCause());
-        assertTrue(reason.getMessage().contains("allowed are"), reason.getMessage());
+        assertTrue(
+                reason.getMessage().matches(".*, but (must have between|maxCommandBytes allows only) .*"),
+                reason.getMessage());
     }
 }

@@ -307,7 +307,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
             K key, BiFunction<? super K, ? super V, ? extends V> function, PutOptions how, CallOptions options);
 
     /**
-     * Computes the value of an absent key, as {@link #compute}. For values that take longer than a moment to get, use {@link #get(Object, CacheLoader)}, which doesn't keep the key.
+     * Computes the value of an absent key, as {@link #compute}. For values that take longer than a moment to get, use {@link #get(Object, CacheLoader)}, which doesn't lock the key.
      *
      * @param function returns the new value, null for none
      * @param key encodes to 1 to 512 bytes

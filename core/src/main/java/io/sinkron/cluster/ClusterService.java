@@ -204,7 +204,7 @@ public interface ClusterService {
      * @throws io.sinkron.UnavailableException if a member is down, so that its release is unknown
      */
     default int upgrade() {
-        throw new UnsupportedOperationException("upgrade");
+        throw new UnsupportedOperationException("This implementation does not support upgrade()");
     }
 
     /**
@@ -214,7 +214,8 @@ public interface ClusterService {
      * @return the cluster's level
      */
     default CompletableFuture<Integer> upgradeAsync(CallOptions options) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException("upgradeAsync"));
+        return CompletableFuture.failedFuture(
+                new UnsupportedOperationException("This implementation does not support upgradeAsync()"));
     }
 
     /**
@@ -236,7 +237,7 @@ public interface ClusterService {
      * @throws IllegalArgumentException at a client, which has no replicated state
      */
     default InputStream openBackup() {
-        throw new UnsupportedOperationException("openBackup");
+        throw new UnsupportedOperationException("This implementation does not support openBackup()");
     }
 
     /**
@@ -247,7 +248,8 @@ public interface ClusterService {
      * @return the backup, whose reads block
      */
     default CompletableFuture<InputStream> openBackupAsync(CallOptions options) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException("openBackupAsync"));
+        return CompletableFuture.failedFuture(
+                new UnsupportedOperationException("This implementation does not support openBackupAsync()"));
     }
 
     /** {@return what this node knows of itself and the cluster, a moment old at most} */

@@ -96,7 +96,7 @@ public record Configuration(
         servers.forEach(server -> ids.add(server.id()));
         if (ids.size() != servers.size() || ids.size() > max) {
             throw new IllegalArgumentException(
-                    what + " are " + servers + ", allowed are at most " + max + ", each node once");
+                    what + " are " + servers + ", but at most " + max + " are allowed, and no node may appear twice");
         }
         return servers.stream().sorted().toList();
     }

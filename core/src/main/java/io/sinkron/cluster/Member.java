@@ -43,7 +43,7 @@ public record Member(NodeId id, long incarnation, int weight, Map<String, String
         Objects.requireNonNull(id, "id");
         metadata = metadata.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(metadata));
         if (weight < 0 || weight > MAX_WEIGHT) {
-            throw new IllegalArgumentException("weight is " + weight + ", allowed are 0 to " + MAX_WEIGHT);
+            throw new IllegalArgumentException("weight is " + weight + ", but must be between 0 and " + MAX_WEIGHT);
         }
     }
 

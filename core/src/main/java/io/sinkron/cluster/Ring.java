@@ -187,7 +187,8 @@ public final class Ring {
 
     private NodeId ownerAt(long position) {
         if (members.isEmpty()) {
-            throw new IllegalStateException("the ring of epoch " + epoch + " has no members");
+            throw new IllegalStateException(
+                    "No member is live in epoch " + epoch + ", so queues and cache keys cannot be assigned to one");
         }
         return members.get(owners[firstFrom(position)]).id();
     }

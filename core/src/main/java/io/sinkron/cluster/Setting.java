@@ -78,7 +78,7 @@ public enum Setting {
      */
     public long checked(long value) {
         if (value < min || value > max) {
-            throw new IllegalArgumentException(label + " is " + value + ", allowed are " + min + " to " + max);
+            throw new IllegalArgumentException(label + " is " + value + ", but must be between " + min + " and " + max);
         }
         return value;
     }

@@ -69,13 +69,13 @@ public final class Arguments {
     /** Checks how many bytes, elements and so on an argument has. */
     public static void size(String field, long size, String unit, long min, long max) {
         if (size < min || size > max) {
-            throw bad(field, field + " has " + size + " " + unit + ", allowed are " + min + " to " + max);
+            throw bad(field, field + " has " + size + " " + unit + ", but must have between " + min + " and " + max);
         }
     }
 
     public static void range(String field, long value, long min, long max) {
         if (value < min || value > max) {
-            throw bad(field, field + " is " + value + ", allowed are " + min + " to " + max);
+            throw bad(field, field + " is " + value + ", but must be between " + min + " and " + max);
         }
     }
 
@@ -90,7 +90,7 @@ public final class Arguments {
         if (value.compareTo(Duration.ofMillis(min)) < 0 || value.compareTo(Duration.ofMillis(max)) > 0) {
             throw bad(
                     field,
-                    field + " is " + value + ", allowed are " + Duration.ofMillis(min) + " to "
+                    field + " is " + value + ", but must be between " + Duration.ofMillis(min) + " and "
                             + Duration.ofMillis(max));
         }
         return value.toMillis();

@@ -69,7 +69,7 @@ public final class CacheKeys {
         byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
         if (bytes.length < 1 || bytes.length > MAX_NAME_BYTES) {
             throw new IllegalArgumentException(
-                    "a cache's name has " + bytes.length + " bytes, allowed are 1 to " + MAX_NAME_BYTES);
+                    "a cache's name has " + bytes.length + " bytes, but must have between 1 and " + MAX_NAME_BYTES);
         }
         Arguments.text("a cache's name", name);
         return Bytes.wrap(bytes);

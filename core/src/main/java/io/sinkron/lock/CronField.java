@@ -63,7 +63,7 @@ enum CronField {
             // A step doesn't carry over into the next field, so */90 would not mean every 90 minutes.
             int longest = this == DAY_OF_WEEK ? 7 : max - min + 1;
             if (step < 1 || step > longest) {
-                throw refused(field, "allowed are steps of 1 to " + longest);
+                throw refused(field, "but a step must be between 1 and " + longest);
             }
             for (int value = first; value <= last; value += step) {
                 values.set(value);
@@ -88,8 +88,8 @@ enum CronField {
         String named = names.isEmpty() ? "" : " or " + names.replaceAll(" .* ", " to ");
         return refused(
                 field,
-                "allowed are *, the values " + min + " to " + max + named
-                        + ", lists (a,b), ranges (a-b) and steps (*/n, a-b/n), but not ?, L, W or #");
+                "but may contain only *, the values " + min + " to " + max + named
+                        + ", lists (a,b), ranges (a-b) and steps (*/n, a-b/n), and not ?, L, W or #");
     }
 
     /** Returns the exception for a wrong field of this kind. */

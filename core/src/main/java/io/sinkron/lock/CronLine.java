@@ -60,8 +60,7 @@ final class CronLine {
             refuseStar(CronField.DAY_OF_WEEK, dayOfWeek);
         } else if (months.stream().allMatch(month -> Month.of(month).maxLength() < daysOfMonth.nextSetBit(1))) {
             throw CronField.DAY_OF_MONTH.refused(
-                    dayOfMonth,
-                    "so the line is never due; allowed are days that the month '" + fields.get(3) + "' has");
+                    dayOfMonth, "so the line is never due; use a day that the month '" + fields.get(3) + "' has");
         }
     }
 
@@ -73,8 +72,9 @@ final class CronLine {
         if (fields.size() != 5) {
             throw Arguments.bad(
                     "line",
-                    "the cron line '" + text + "' has " + fields.size() + " field(s), allowed are 5: minute, hour, day"
-                            + " of month, month and day of week. There is no field for seconds or years");
+                    "the cron line '" + text + "' has " + fields.size()
+                            + " field(s), but must have 5: minute, hour, day of month, month and day of week. There is"
+                            + " no field for seconds or years");
         }
         return fields;
     }
@@ -89,8 +89,9 @@ final class CronLine {
             default ->
                 throw Arguments.bad(
                         "line",
-                        "the cron line is '" + shortcut + "', allowed are five fields, @hourly, @daily, @midnight,"
-                                + " @weekly, @monthly, @yearly and @annually");
+                        "the cron line is '" + shortcut
+                                + "', but must have five fields or be one of @hourly, @daily, @midnight, @weekly,"
+                                + " @monthly, @yearly and @annually");
         };
     }
 
@@ -99,8 +100,8 @@ final class CronLine {
         if (field.contains("*")) {
             throw kind.refused(
                     field,
-                    "and the other day field is restricted too, which crons read in different ways; allowed is a plain *"
-                            + " in one of them, or values and ranges in both, which means either day");
+                    "and the other day field is restricted too, which cron implementations interpret"
+                            + " differently; use a plain * in one of them, or values and ranges in both, which means either day");
         }
     }
 

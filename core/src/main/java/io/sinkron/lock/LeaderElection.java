@@ -25,7 +25,7 @@ public interface LeaderElection extends AutoCloseable {
      * @throws io.sinkron.UnavailableException if the cluster doesn't answer in time
      */
     default Optional<NodeId> leader() {
-        throw new UnsupportedOperationException("leader");
+        throw new UnsupportedOperationException("This implementation does not support leader()");
     }
 
     /**

@@ -50,7 +50,7 @@ public interface Schedule {
         long millis =
                 Arguments.millis("period", period, 1, Duration.ofDays(36_500).toMillis());
         if (!period.equals(Duration.ofMillis(millis))) {
-            throw Arguments.bad("period", "period is " + period + ", allowed are whole milliseconds");
+            throw Arguments.bad("period", "period is " + period + ", but must be a whole number of milliseconds");
         }
         return after -> Instant.ofEpochMilli((Math.floorDiv(after.toEpochMilli(), millis) + 1) * millis);
     }

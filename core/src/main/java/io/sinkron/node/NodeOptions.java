@@ -80,14 +80,16 @@ public record NodeOptions(
         founders = Collections.unmodifiableSortedMap(new TreeMap<>(founders));
         seeds = Collections.unmodifiableSortedSet(new TreeSet<>(seeds));
         if (founders.size() > Configuration.MAX_VOTERS) {
-            throw new IllegalArgumentException(
-                    "there are " + founders.size() + " voters, allowed are 1 to " + Configuration.MAX_VOTERS);
+            throw new IllegalArgumentException("there are " + founders.size()
+                    + " voters, but there must be between 1 and " + Configuration.MAX_VOTERS);
         }
         if (!founders.isEmpty() && !founders.containsKey(self)) {
-            throw new IllegalArgumentException("this node, " + self + ", is not among the voters " + founders.keySet());
+            throw new IllegalArgumentException("this node, " + self + ", is not among the voters " + founders.keySet()
+                    + ". Add it to members(…), or use join(…) or clientIfNotMember()");
         }
         if (weight < 1 || weight > Member.MAX_WEIGHT) {
-            throw new IllegalArgumentException("weight is " + weight + ", allowed are 1 to " + Member.MAX_WEIGHT);
+            throw new IllegalArgumentException(
+                    "weight is " + weight + ", but must be between 1 and " + Member.MAX_WEIGHT);
         }
         LockLimits settable = LockLimits.of(
                 locks.maxSessions(), locks.maxLocks(), locks.maxHolds(), locks.maxWaitersPerLock(), locks.maxWaits());
@@ -148,7 +150,8 @@ public record NodeOptions(
 
     private static SortedMap<NodeId, String> founding(List<NodeId> voters) {
         if (voters.isEmpty()) {
-            throw new IllegalArgumentException("there are 0 voters, allowed are 1 to " + Configuration.MAX_VOTERS);
+            throw new IllegalArgumentException(
+                    "there are 0 voters, but there must be between 1 and " + Configuration.MAX_VOTERS);
         }
         SortedMap<NodeId, String> founders = new TreeMap<>();
         voters.forEach(voter -> founders.put(voter, ""));

@@ -20,7 +20,7 @@ import java.util.Optional;
 public final class Outputs {
     /** The caller did not cancel this wait. It ended because this node is stopping or was excluded from the view. */
     private static final Refusal WAIT_CANCELLED = new Refusal.Unavailable(
-            "this node is stopping or was excluded from the view: acquire the lock at another node", 100);
+            "this node is stopping, or the cluster has declared it down: acquire the lock at another node", 100);
 
     private final NodeId self;
     private final List<NodeEffect> effects = new ArrayList<>();

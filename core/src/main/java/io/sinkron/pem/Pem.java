@@ -209,7 +209,7 @@ public final class Pem {
         try {
             return Base64.getMimeDecoder().decode(block.group(2));
         } catch (IllegalArgumentException e) {
-            throw problem("has a block " + block.group(1) + " that is no base64");
+            throw problem("has a block " + block.group(1) + " that is not valid base64");
         }
     }
 

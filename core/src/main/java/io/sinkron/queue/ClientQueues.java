@@ -97,7 +97,8 @@ public interface ClientQueues {
      */
     default CompletableFuture<Settled> postponeAsync(
             String queue, List<String> receipts, Duration delay, CallOptions options) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException("postponeAsync"));
+        return CompletableFuture.failedFuture(
+                new UnsupportedOperationException("This implementation does not support postponeAsync()"));
     }
 
     /**

@@ -80,7 +80,7 @@ public interface Delivery<T> extends QueuedMessage<T> {
      * @return whether this consumer still had the message
      */
     default boolean postpone(Duration delay) {
-        throw new UnsupportedOperationException("postpone");
+        throw new UnsupportedOperationException("This implementation does not support postpone()");
     }
 
     /**
@@ -90,7 +90,8 @@ public interface Delivery<T> extends QueuedMessage<T> {
      * @return a future of the blocking form's result
      */
     default CompletableFuture<Boolean> postponeAsync(Duration delay) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException("postponeAsync"));
+        return CompletableFuture.failedFuture(
+                new UnsupportedOperationException("This implementation does not support postponeAsync()"));
     }
 
     /**

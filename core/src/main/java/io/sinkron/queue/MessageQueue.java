@@ -109,7 +109,7 @@ public interface MessageQueue<T> {
      * @throws QueueFullException if the queue has no room for the message, even without the one that it replaces
      */
     default String sendLatest(String key, T value, Duration quiet) {
-        throw new UnsupportedOperationException("sendLatest");
+        throw new UnsupportedOperationException("This implementation does not support sendLatest()");
     }
 
     /**
@@ -124,7 +124,8 @@ public interface MessageQueue<T> {
      * @return a future of the blocking form's result
      */
     default CompletableFuture<String> sendLatestAsync(String key, T value, Duration quiet, CallOptions options) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException("sendLatestAsync"));
+        return CompletableFuture.failedFuture(
+                new UnsupportedOperationException("This implementation does not support sendLatestAsync()"));
     }
 
     /**
@@ -269,7 +270,7 @@ public interface MessageQueue<T> {
      * @throws io.sinkron.lock.LockTimeoutException if other calls have kept the settings for 5 s
      */
     default QueueSettings reconfigure(UnaryOperator<QueueSettings> change) {
-        throw new UnsupportedOperationException("reconfigure");
+        throw new UnsupportedOperationException("This implementation does not support reconfigure()");
     }
 
     /**

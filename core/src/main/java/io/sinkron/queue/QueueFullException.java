@@ -2,6 +2,7 @@ package io.sinkron.queue;
 
 import io.sinkron.Refusal;
 import io.sinkron.SinkronException;
+import java.util.List;
 
 /**
  * The queue, or the whole cluster, has no room for the messages: none was stored. Try again when consumers have caught
@@ -19,5 +20,15 @@ public final class QueueFullException extends SinkronException {
      */
     public QueueFullException(Refusal refusal) {
         super(refusal);
+    }
+
+    /**
+     * Creates the exception of a refusal with a message that says more, such as the name of the queue.
+     *
+     * @param refusal the reason and its details
+     * @param message replaces the refusal's text
+     */
+    public QueueFullException(Refusal refusal, String message) {
+        super(refusal, message, List.of());
     }
 }

@@ -40,7 +40,7 @@ public interface QueueService {
      * @param observer the observer
      */
     default void observeSends(SendObserver observer) {
-        throw new UnsupportedOperationException("observeSends");
+        throw new UnsupportedOperationException("This implementation does not support observeSends()");
     }
 
     /**
@@ -185,7 +185,7 @@ public interface QueueService {
      */
     default long purge(String queue, PurgeOptions purge) {
         if (purge.discardRedriven()) {
-            throw new UnsupportedOperationException("discardRedriven");
+            throw new UnsupportedOperationException("This implementation does not support discardRedriven()");
         }
         return purge(queue);
     }
@@ -200,7 +200,8 @@ public interface QueueService {
      */
     default CompletableFuture<Long> purgeAsync(String queue, PurgeOptions purge, CallOptions options) {
         return purge.discardRedriven()
-                ? CompletableFuture.failedFuture(new UnsupportedOperationException("discardRedriven"))
+                ? CompletableFuture.failedFuture(
+                        new UnsupportedOperationException("This implementation does not support discardRedriven()"))
                 : purgeAsync(queue, options);
     }
 

@@ -70,7 +70,7 @@ final class NodeLog {
                 long lost = lostLines.getAndSet(0);
                 if (lost > 0) {
                     LOG.warn(
-                            "Node {} has lost {} lines of its log, because the log's destination was too slow",
+                            "Node {} has dropped {} log messages, because the logging backend was too slow",
                             self,
                             lost);
                 }
@@ -164,7 +164,7 @@ final class NodeLog {
             info("is a client of " + connected.member() + " at " + connected.address());
             hasServed = true;
         } else if (event instanceof NodeEvent.Disconnected left) {
-            info("leaves member " + left.member() + ": " + left.reason());
+            info("disconnects from member " + left.member() + ": " + left.reason());
         } else if (!isClient) { // the members log the cluster's story
             eventOfMember(event, now);
         }
@@ -239,7 +239,7 @@ final class NodeLog {
         SortedSet<NodeId> gone = new TreeSet<>(live);
         gone.removeAll(now);
         live = now;
-        info("sees " + now + " live" + (came.isEmpty() ? "" : "; came: " + came)
+        info("sees the live members " + now + (came.isEmpty() ? "" : "; newly live: " + came)
                 + (gone.isEmpty() ? "" : "; gone: " + gone));
     }
 }

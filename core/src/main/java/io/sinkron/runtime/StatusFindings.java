@@ -48,9 +48,9 @@ public final class StatusFindings {
             findings.add(noLeader(status));
         }
         if (!status.disagreeing().isEmpty()) {
-            findings.add(FindingCode.FOUNDERS_DIFFER.finding(status.disagreeing()
-                    + " were started with other members than this node, "
-                    + status.group().votingNodes() + ": give all the same list"));
+            findings.add(FindingCode.FOUNDERS_DIFFER.finding("the nodes " + status.disagreeing()
+                    + " were started with a different member list than this node, which has "
+                    + status.group().votingNodes()));
         }
         if (status.isLeaseValid(nanos)) {
             addOfCluster(status, findings);
@@ -93,8 +93,8 @@ public final class StatusFindings {
         lost.removeAll(silent);
         boolean isNew = status.term() == 0 && status.memberState() == MemberState.MEMBER;
         return FindingCode.NO_LEADER.finding((isNew
-                        ? "no leader is known: a new cluster waits until all of "
-                                + status.group().votingNodes() + " have been up at the same time, once"
+                        ? "no leader is known: a new cluster starts only when all of "
+                                + status.group().votingNodes() + " are running at the same time"
                         : "no leader is known")
                 + (lost.isEmpty() ? "" : "; these voters don't answer: " + lost)
                 + (silent.isEmpty() ? "" : "; not heard from yet: " + silent));

@@ -172,7 +172,7 @@ public final class Clusters implements ClusterService {
         Setting setting = Setting.named(name)
                 .orElseThrow(() -> Arguments.bad(
                         "name",
-                        "there is no setting '" + name + "', but "
+                        "there is no setting '" + name + "'; the settings are "
                                 + Arrays.stream(Setting.values())
                                         .map(Setting::label)
                                         .toList()));
@@ -201,7 +201,7 @@ public final class Clusters implements ClusterService {
     private void checkAllKnow(int level, NodeStatus status) {
         List<String> reasons = reasonsNotReady();
         if (!reasons.isEmpty()) {
-            throw unavailable("this node's view of the members may be old: " + String.join(", ", reasons));
+            throw unavailable("this node's list of members may be out of date: " + String.join(", ", reasons));
         }
         for (NodeId member : status.group().memberAddresses().keySet()) {
             int known = FeatureLevelKeeper.levelOf(member, status.active());

@@ -57,7 +57,7 @@ public final class DeferredMessages {
     private static void time(String name, Duration time) {
         Duration longest = Duration.ofMillis(QueueSettings.MAX_DELAY_MILLIS);
         if (time.isNegative() || time.compareTo(longest) > 0) {
-            throw Arguments.bad(name, name + " is " + time + ", allowed are PT0S to " + longest);
+            throw Arguments.bad(name, name + " is " + time + ", but must be between PT0S and " + longest);
         }
     }
 
@@ -69,7 +69,7 @@ public final class DeferredMessages {
 
     private static void range(String name, long value, long least, long most) {
         if (value < least || value > most) {
-            throw Arguments.bad(name, name + " is " + value + ", allowed are " + least + " to " + most);
+            throw Arguments.bad(name, name + " is " + value + ", but must be between " + least + " and " + most);
         }
     }
 }

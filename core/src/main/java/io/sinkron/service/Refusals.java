@@ -44,7 +44,8 @@ public final class Refusals {
         if (answer instanceof Refusal refusal) {
             throw exception(refusal);
         }
-        throw new IllegalStateException("asked for " + type.getSimpleName() + ", answered with " + answer);
+        throw new IllegalStateException(
+                "Internal error: expected the answer " + type.getSimpleName() + ", but got " + answer);
     }
 
     /**
@@ -54,7 +55,7 @@ public final class Refusals {
      */
     public static Answer afterWait(Answer answer, Duration wait) {
         if (answer instanceof Refusal.Cancelled) {
-            return new Refusal.Unavailable("the request did not reach the leader within its wait of " + wait, 100);
+            return new Refusal.Unavailable("the lock request did not reach the leader within its wait of " + wait, 100);
         }
         return answer instanceof LockAnswer.LockTimeout timeout && timeout.waitedMillis() < wait.toMillis()
                 ? new LockAnswer.LockTimeout(

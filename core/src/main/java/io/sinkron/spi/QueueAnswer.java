@@ -68,7 +68,7 @@ public sealed interface QueueAnswer extends Answer {
              */
             public Item {
                 if (deduplicated && followsPlain) {
-                    throw new IllegalArgumentException("a version has no deduplication id");
+                    throw new IllegalArgumentException("a message of sendLatest must not have a deduplication id");
                 }
             }
 
@@ -416,7 +416,7 @@ public sealed interface QueueAnswer extends Answer {
 
         @Override
         public String detail() {
-            return "The queue's owner is moving: the store has epoch " + storedEpoch;
+            return "The queue is being handed over to another member (epoch " + storedEpoch + "). Retry after a pause";
         }
 
         @Override
@@ -486,12 +486,14 @@ public sealed interface QueueAnswer extends Answer {
                         + (maxBytes > 0 ? "maxBytes of " + maxBytes : "maxLength of " + maxLength)
                         + ": send fewer or smaller messages per call, or raise the bound";
             } else if (maxBytes > 0) {
-                return "With these messages the queue would exceed its maxBytes of " + maxBytes;
+                return "The queue is full: these messages would exceed its maxBytes of " + maxBytes
+                        + ". Retry when the consumers have caught up, or raise maxBytes";
             }
             return maxLength == 0
                     ? "Redis, or the other store of the queues, is full (out of memory): consume or purge messages,"
                             + " shorten deduplication windows, or raise maxmemory"
-                    : "The queue holds its maximum of " + maxLength + " messages";
+                    : "The queue is full (maxLength " + maxLength
+                            + "). Retry when the consumers have caught up, or raise maxLength";
         }
 
         @Override

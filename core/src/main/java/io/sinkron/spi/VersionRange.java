@@ -18,7 +18,8 @@ public record VersionRange(int min, int max) {
      */
     public VersionRange {
         if (min < 1 || max < min) {
-            throw new IllegalArgumentException("versions from " + min + " to " + max + ", the first one is 1");
+            throw new IllegalArgumentException("the version range " + min + " to " + max
+                    + " is invalid: it must start at 1 or higher, and must not be empty");
         }
     }
 

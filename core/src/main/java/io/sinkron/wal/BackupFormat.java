@@ -88,14 +88,14 @@ public final class BackupFormat {
             requireChecksum(backup);
             return head;
         } catch (EOFException e) {
-            throw new IOException("the backup is incomplete: it ends within its head", e);
+            throw new IOException("the backup is incomplete: it ends within its header", e);
         }
     }
 
     private static Bytes field(DataInputStream in) throws IOException {
         int length = in.readInt();
         if (length < 0 || length > MAX_FIELD_BYTES) {
-            throw new IOException("the backup is damaged: a field of its head has " + length + " bytes");
+            throw new IOException("the backup is damaged: a field of its header has " + length + " bytes");
         }
         return next(in, length);
     }

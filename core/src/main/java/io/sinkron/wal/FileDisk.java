@@ -109,8 +109,8 @@ public final class FileDisk implements Disk {
     @Override
     public synchronized void lock() throws IOException {
         if (lockChannel != null || !IN_USE.add(directory)) {
-            throw new DirectoryInUseException(
-                    "the directory " + directory + " is in use by another store of this process");
+            throw new DirectoryInUseException("the directory " + directory
+                    + " is in use by another node of this process; give each node its own data directory");
         }
         FileChannel channel = null;
         try {
@@ -125,7 +125,9 @@ public final class FileDisk implements Disk {
             retry.allow(true);
         } catch (OverlappingFileLockException e) {
             throw new DirectoryInUseException(
-                    "the directory " + directory + " is in use by another store of this process", e);
+                    "the directory " + directory
+                            + " is in use by another node of this process; give each node its own data directory",
+                    e);
         } finally {
             if (lockChannel == null) {
                 IN_USE.remove(directory);
@@ -217,7 +219,7 @@ public final class FileDisk implements Disk {
         try (FileChannel channel = retry.open(directory, () -> FileChannel.open(directory, StandardOpenOption.READ))) {
             channel.force(true);
         } catch (IOException e) {
-            throw new IOException("cannot force the directory " + directory + ": " + e.getMessage(), e);
+            throw new IOException("cannot fsync the directory " + directory + ": " + e.getMessage(), e);
         }
     }
 
@@ -341,7 +343,7 @@ public final class FileDisk implements Disk {
             try {
                 channel.force(false);
             } catch (IOException e) {
-                throw new IOException("cannot force " + path + ": " + e, e);
+                throw new IOException("cannot fsync " + path + ": " + e, e);
             }
         }
 
@@ -437,7 +439,7 @@ public final class FileDisk implements Disk {
                 }
                 try {
                     T opened = opening.open();
-                    LOG.info("Opened {} after all", path);
+                    LOG.info("Opened {} after retrying", path);
                     return opened;
                 } catch (FileSystemException e) {
                     last = e;
@@ -455,7 +457,7 @@ public final class FileDisk implements Disk {
                 Thread.sleep(millis);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new InterruptedIOException("interrupted while a file could not be opened");
+                throw new InterruptedIOException("interrupted while retrying to open a file of the log");
             }
         }
 

@@ -70,7 +70,7 @@ public record FileLogOptions(int segmentBytes, int writeBufferBytes) {
     private static void require(String name, int value, int min, int max) {
         if (value < min || value > max) {
             throw new IllegalArgumentException(
-                    name + " is " + value + ", allowed are " + min + " to " + max + " bytes");
+                    name + " is " + value + ", but must be between " + min + " and " + max + " bytes");
         }
     }
 }

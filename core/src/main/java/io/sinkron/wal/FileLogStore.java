@@ -102,8 +102,8 @@ public final class FileLogStore implements LogStore {
      */
     public FileLogStore ownedBy(String name) {
         if (name.getBytes(StandardCharsets.UTF_8).length > MAX_OWNER_BYTES) {
-            throw new IllegalArgumentException(
-                    "the owner '" + name + "' is too long, allowed are " + MAX_OWNER_BYTES + " bytes");
+            throw new IllegalArgumentException("the names in '" + name + "' are too long for a data directory: at most "
+                    + MAX_OWNER_BYTES + " bytes are allowed");
         }
         owner = name;
         return this;
@@ -371,7 +371,7 @@ public final class FileLogStore implements LogStore {
     private void requireOpen() throws IOException {
         switch (stage) {
             case OPEN -> {}
-            case NEW -> throw new IllegalStateException("recover() comes first");
+            case NEW -> throw new IllegalStateException("call recover() before using the log store");
             case CLOSED -> throw new IOException("the log store in " + disk.describe() + " is closed");
             case FAILED ->
                 throw new IOException(
@@ -452,8 +452,9 @@ public final class FileLogStore implements LogStore {
                 }
                 term = entry.term();
                 if (entry.payload().size() > FileLogOptions.MAX_ENTRY_BYTES) {
-                    throw refused("entry " + entry.index() + " has "
-                            + entry.payload().size() + " bytes, allowed are 0 to " + FileLogOptions.MAX_ENTRY_BYTES);
+                    throw refused(
+                            "entry " + entry.index() + " has " + entry.payload().size()
+                                    + " bytes, but must have between 0 and " + FileLogOptions.MAX_ENTRY_BYTES);
                 }
                 bytes += RecordFormat.sizeOf(
                         RecordFormat.STAMP_BYTES + entry.payload().size());

@@ -110,8 +110,8 @@ final class LogOpening {
             for (int offset = from; offset < to; offset += piece.limit()) {
                 piece.clear().limit(Math.min(piece.capacity(), to - offset));
                 if (file.read(offset, piece) < piece.limit()) {
-                    throw new IOException(
-                            "segment ended at " + (offset + piece.position()) + " while it was read again");
+                    throw new IOException("a log segment ended unexpectedly at offset " + (offset + piece.position())
+                            + " while it was read again");
                 }
                 file.write(offset, piece.flip());
             }

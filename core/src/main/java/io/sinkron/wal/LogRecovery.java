@@ -167,7 +167,7 @@ final class LogRecovery {
         boolean spare = !later.isEmpty() && isSpare(view, end, later.get(0), leftovers);
         boolean isAfterSeal = stop.committed() == 0 && scan.hasBegun();
         if (isAfterSeal && (view.size() == 0 || view.size() % FileLogOptions.BLOCK_BYTES != 0)) {
-            throw damaged(view.name(), 0, "a segment of " + view.size() + " bytes was never made");
+            throw damaged(view.name(), 0, "the segment has the impossible size of " + view.size() + " bytes");
         }
         // Behind a seal there must always be a segment, so the existing one is used, whatever its size.
         boolean exists = isAfterSeal || stop.committed() > 0 || view.size() == segmentBytes;

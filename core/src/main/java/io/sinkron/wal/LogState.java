@@ -368,7 +368,7 @@ final class LogState {
                                 disk.describe(),
                                 view.name(),
                                 offset,
-                                "no valid record at the position of entry " + next + " was read before");
+                                "the record of entry " + next + " was valid earlier, but cannot be read now");
                     }
                     if (record.type() == RecordType.ENTRY && record.index() == next) {
                         entries.add(record.entry());

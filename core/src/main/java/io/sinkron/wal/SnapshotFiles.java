@@ -137,7 +137,10 @@ final class SnapshotFiles {
         try (Disk.File file = disk.open(name, false)) {
             ByteBuffer bytes = ByteBuffer.allocate(SnapshotFormat.HEAD_BYTES);
             if (file.read(0, bytes) < SnapshotFormat.HEAD_BYTES) {
-                throw damaged(name, file.size(), "a snapshot's head is " + SnapshotFormat.HEAD_BYTES + " bytes");
+                throw damaged(
+                        name,
+                        file.size(),
+                        "the file is shorter than a snapshot's header of " + SnapshotFormat.HEAD_BYTES + " bytes");
             }
             bytes.flip();
             String problem = SnapshotFormat.problem(bytes, file.size());
@@ -152,7 +155,10 @@ final class SnapshotFiles {
                 throw damaged(name, 0, "wrong checksum of a snapshot's head and config");
             }
             if (!name.equals(name(head.index()))) {
-                throw damaged(name, 0, "it is the snapshot at index " + head.index());
+                throw damaged(
+                        name,
+                        0,
+                        "the file's name does not match its content, which is the snapshot at index " + head.index());
             }
             SnapshotFile content = new SnapshotFile(open, name, head);
             content.check(file);

@@ -105,7 +105,7 @@ public final class VolatileLogStore implements LogStore {
 
     private void requireOpen() throws IOException {
         if (!recovered) {
-            throw new IllegalStateException("recover() comes first");
+            throw new IllegalStateException("call recover() before using the log store");
         }
         if (closed) {
             throw new IOException("the volatile log store is closed");

@@ -268,7 +268,7 @@ public final class QueueOpWire {
     /** Checks a priority that was read. */
     static int priority(int priority, WireReader in) throws MalformedMessageException {
         if (priority > 9) {
-            throw in.malformed("a priority is " + priority + ", allowed are 0 to 9");
+            throw in.malformed("a priority is " + priority + ", but must be between 0 and 9");
         }
         return priority;
     }

@@ -81,7 +81,7 @@ public final class WireReader {
     public boolean bool() throws MalformedMessageException {
         int value = u8();
         if (value > 1) {
-            throw malformed("a flag is " + value + ", allowed are 0 and 1");
+            throw malformed("a flag is " + value + ", but must be 0 or 1");
         }
         return value == 1;
     }
@@ -115,7 +115,7 @@ public final class WireReader {
     public long varint(String name, long min, long max) throws MalformedMessageException {
         long value = varint();
         if (value < min || value > max) {
-            throw malformed(name + " is " + value + ", allowed are " + min + " to " + max);
+            throw malformed(name + " is " + value + ", but must be between " + min + " and " + max);
         }
         return value;
     }
@@ -219,7 +219,7 @@ public final class WireReader {
 
     /** Returns the exception for a problem at this position. */
     public MalformedMessageException malformed(String what) {
-        return new MalformedMessageException("at byte " + in.position() + ": " + what);
+        return new MalformedMessageException("cannot decode the data at byte " + in.position() + ": " + what);
     }
 
     private void need(int bytes) throws MalformedMessageException {

@@ -72,28 +72,28 @@ class CronLineTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
-            ""                    | has 0 field(s), allowed are 5
-            0 3 * *               | has 4 field(s), allowed are 5
+            ""                    | has 0 field(s), but must have 5
+            0 3 * *               | has 4 field(s), but must have 5
             0 0 3 * * *           | no field for seconds
-            @reboot               | is '@reboot', allowed are five fields, @hourly
-            60 * * * *            | minute is '60', allowed are *, the values 0 to 59,
-            99999999999 * * * *   | minute is '99999999999', allowed are
-            1, * * * *            | minute is '1,', allowed are
-            -1 * * * *            | minute is '-1', allowed are
-            0 24 * * *            | hour is '24', allowed are *, the values 0 to 23,
-            0 0 0 * *             | day of month is '0', allowed are *, the values 1 to 31,
-            0 0 ? * 1             | day of month is '?', allowed are
-            0 0 L * *             | day of month is 'L', allowed are
-            0 0 15W * *           | day of month is '15W', allowed are
-            0 0 * MON *           | month is 'MON', allowed are *, the values 1 to 12 or JAN to DEC,
-            0 0 * * 5L            | day of week is '5L', allowed are
-            0 0 * * 5#2           | day of week is '5#2', allowed are
-            0 0 * * MONDAY        | day of week is 'MONDAY', allowed are *, the values 0 to 7 or SUN to SAT,
+            @reboot               | is '@reboot', but must have five fields or be one of @hourly
+            60 * * * *            | minute is '60', but may contain only *, the values 0 to 59,
+            99999999999 * * * *   | minute is '99999999999', but may contain only
+            1, * * * *            | minute is '1,', but may contain only
+            -1 * * * *            | minute is '-1', but may contain only
+            0 24 * * *            | hour is '24', but may contain only *, the values 0 to 23,
+            0 0 0 * *             | day of month is '0', but may contain only *, the values 1 to 31,
+            0 0 ? * 1             | day of month is '?', but may contain only
+            0 0 L * *             | day of month is 'L', but may contain only
+            0 0 15W * *           | day of month is '15W', but may contain only
+            0 0 * MON *           | month is 'MON', but may contain only *, the values 1 to 12 or JAN to DEC,
+            0 0 * * 5L            | day of week is '5L', but may contain only
+            0 0 * * 5#2           | day of week is '5#2', but may contain only
+            0 0 * * MONDAY        | day of week is 'MONDAY', but may contain only *, the values 0 to 7 or SUN to SAT,
             0 22-2 * * *          | hour is '22-2', a range must go from a lower to a higher value
             0 0 * * FRI-MON       | day of week is 'FRI-MON', a range must go
             0 0 * * 7-2           | day of week is '7-2', a range must go
-            */0 * * * *           | minute is '*/0', allowed are steps of 1 to 60
-            */90 * * * *          | minute is '*/90', allowed are steps of 1 to 60
+            */0 * * * *           | minute is '*/0', but a step must be between 1 and 60
+            */90 * * * *          | minute is '*/90', but a step must be between 1 and 60
             0 0 30 2 *            | day of month is '30', so the line is never due
             0 0 31 4,jun *        | day of month is '31', so the line is never due
             0 0 */2 * 1           | day of month is '*/2', and the other day field is restricted too

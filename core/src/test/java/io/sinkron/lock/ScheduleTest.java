@@ -29,7 +29,7 @@ class ScheduleTest {
     void aWrongPeriodIsRefusedWithItsValue(Duration period) {
         String message = assertThrows(IllegalArgumentException.class, () -> Schedule.every(period))
                 .getMessage();
-        assertTrue(message.contains(period + ", allowed are"), message);
+        assertTrue(message.contains(period + ", but must be"), message);
     }
 
     /** Berlin skips 02:30 in spring and has it twice in autumn. Nuuk skips the last hour of a day. */

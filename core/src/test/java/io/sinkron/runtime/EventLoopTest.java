@@ -256,7 +256,7 @@ class EventLoopTest {
         assertNotEquals(0L, told.get("belongsTo"));
         String reasons = loop.findings().toString();
         assertTrue(
-                reasons.contains("a new cluster waits until all of [n1, n2]")
+                reasons.contains("a new cluster starts only when all of [n1, n2]")
                         && reasons.contains("not heard from yet: [n2]"),
                 reasons);
     }

@@ -111,6 +111,6 @@ class NodeLogLinesTest {
         assertEquals("Node " + node + " starts as a client of cluster 'c' at [server]", lines.take());
         log.event(new NodeEvent.LockForced("a", List.of()), 0);
         assertLine("is a client of n1 at server", new NodeEvent.Connected(NodeId.of("n1"), "server"), 0);
-        assertLine("leaves member n1: why", new NodeEvent.Disconnected(NodeId.of("n1"), "why"), 0);
+        assertLine("disconnects from member n1: why", new NodeEvent.Disconnected(NodeId.of("n1"), "why"), 0);
     }
 }

@@ -104,7 +104,7 @@ class NodeLogTest {
         int accounted = 0;
         while (accounted < 2_000) {
             String line = lines.take();
-            Matcher lost = Pattern.compile("Node n1 has lost ([0-9]+) lines of its log.*")
+            Matcher lost = Pattern.compile("Node n1 has dropped ([0-9]+) log messages.*")
                     .matcher(line);
             accounted += lost.matches() ? Integer.parseInt(lost.group(1)) : line.equals("Node n1 says") ? 1 : 0;
         }
@@ -142,9 +142,9 @@ class NodeLogTest {
         log.stops();
         assertNext("Node n1 starts in cluster 'shop' with an empty log");
         assertNext("Node n1 follows n2, term 1");
-        assertNext("Node n1 sees [n1, n2] live; came: [n1, n2]");
+        assertNext("Node n1 sees the live members [n1, n2]; newly live: [n1, n2]");
         assertNext("Node n1 is ready");
-        assertNext("Node n1 sees [n1] live; gone: [n2]");
+        assertNext("Node n1 sees the live members [n1]; gone: [n2]");
         assertNext("Node n1 has taken a snapshot at index 900, 64 MiB");
         assertEquals(true, lines.poll(10, TimeUnit.SECONDS).startsWith("Node n1 finds [no-lease] this node has no"));
         assertEquals(true, lines.poll(10, TimeUnit.SECONDS).startsWith("Node n1 no longer finds [no-lease] after "));

@@ -36,7 +36,7 @@ class SecondOpenerTest {
                                     () -> copy.getMethod("lock").invoke(second))
                             .getCause();
                     assertTrue(
-                            refusal.toString().contains("in use by another store of this process"), refusal.toString());
+                            refusal.toString().contains("in use by another node of this process"), refusal.toString());
                     assertEquals(1, locksOfTheSystem());
                 }
                 assertEquals(0, locksOfTheSystem());

@@ -32,7 +32,8 @@ public record Acknowledge(boolean isFsynced, int replicas) {
      */
     public Acknowledge {
         if (replicas < 0 || replicas > MAX_REPLICAS) {
-            throw new IllegalArgumentException("replicas is " + replicas + ", allowed are 0 to " + MAX_REPLICAS);
+            throw new IllegalArgumentException(
+                    "replicas is " + replicas + ", but must be between 0 and " + MAX_REPLICAS);
         }
     }
 
@@ -45,7 +46,8 @@ public record Acknowledge(boolean isFsynced, int replicas) {
      */
     public static Acknowledge replicated(int replicas) {
         if (replicas < 1) {
-            throw new IllegalArgumentException("replicas is " + replicas + ", allowed are 1 to " + MAX_REPLICAS);
+            throw new IllegalArgumentException(
+                    "replicas is " + replicas + ", but must be between 1 and " + MAX_REPLICAS);
         }
         return new Acknowledge(false, replicas);
     }
@@ -76,6 +78,6 @@ public record Acknowledge(boolean isFsynced, int replicas) {
             return replicated(Integer.parseInt(replicated.group(1)));
         }
         throw new IllegalArgumentException(
-                "acknowledge is '" + text + "', allowed are memory, replicated(1) to replicated(10), fsynced");
+                "acknowledge is '" + text + "', but must be memory, replicated(1) to replicated(10), or fsynced");
     }
 }

@@ -173,7 +173,9 @@ final class ClusterSlots {
             }
         }
         if (named.isEmpty()) {
-            throw new CompletionException(new StoreException("the node " + asked + " knows no slots", false));
+            throw new CompletionException(new StoreException(
+                    "the Redis Cluster node " + asked + " knows no slots; check that the Redis Cluster is set up",
+                    false));
         }
         named.addAll(seeds);
         nodes = new ArrayList<>(named);

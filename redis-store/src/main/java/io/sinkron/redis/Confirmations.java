@@ -113,7 +113,7 @@ final class Confirmations {
                     enlist(CommandType.WAIT, new IntegerOutput<>(CODEC), wait, commands),
                     count -> count >= replicas
                             ? ""
-                            : "only " + count + " of " + replicas + " replicas have confirmed the write"));
+                            : "only " + count + " of " + replicas + " replicas have confirmed the write in Redis"));
         }
         if (needsWaitAof) {
             CommandArgs<byte[], byte[]> wait =

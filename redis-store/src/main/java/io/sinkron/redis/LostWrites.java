@@ -175,8 +175,8 @@ final class LostWrites {
         if (claimed <= known.epoch && sends + acks > 0) {
             lost(
                     queue,
-                    "the queue '" + queue + "' came back from Redis older than what was acknowledged: at least " + sends
-                            + " sends and " + acks + " acks are missing");
+                    "Redis has lost acknowledged writes of the queue '" + queue + "': at least " + sends + " sends and "
+                            + acks + " acks are missing");
         }
     }
 

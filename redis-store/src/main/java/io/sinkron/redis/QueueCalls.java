@@ -206,7 +206,8 @@ final class QueueCalls {
                 answer.completeExceptionally(StoreErrors.of(error));
             } else if (replies.size() != batch.size()) {
                 answer.completeExceptionally(new StoreException(
-                        "Redis answered for " + replies.size() + " of " + batch.size() + " queues", true));
+                        "Unexpected reply: Redis answered for " + replies.size() + " of " + batch.size() + " queues",
+                        true));
             } else {
                 complete(answer, replies.get(i));
             }

@@ -39,12 +39,12 @@ final class QueueKeys {
      */
     static byte[] checkedMeta(String prefix, String queue) {
         if (queue.indexOf('{') >= 0 || queue.indexOf('}') >= 0) {
-            throw new IllegalArgumentException("the queue's name has a brace: " + queue);
+            throw new IllegalArgumentException("a queue's name must not contain a brace: " + queue);
         }
         int size = queue.getBytes(StandardCharsets.UTF_8).length;
         if (size < 1 || size > Limits.MAX_NAME_BYTES) {
             throw new IllegalArgumentException(
-                    "the queue's name has " + size + " bytes, allowed are 1 to " + Limits.MAX_NAME_BYTES);
+                    "the queue's name has " + size + " bytes, but must have between 1 and " + Limits.MAX_NAME_BYTES);
         }
         return meta(prefix, queue);
     }

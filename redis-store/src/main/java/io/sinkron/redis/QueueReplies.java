@@ -46,7 +46,7 @@ final class QueueReplies {
         try {
             return reply instanceof byte[] text ? read(op, text) : read(op, (List<?>) reply, before);
         } catch (RuntimeException e) {
-            throw new MalformedMessageException("Redis answered an operation with something else: " + e);
+            throw new MalformedMessageException("Unexpected reply from Redis to a queue operation: " + e);
         }
     }
 
@@ -88,7 +88,7 @@ final class QueueReplies {
     }
 
     private static MalformedMessageException unknown(char code) {
-        return new MalformedMessageException("Redis answered an operation with '" + code + "'");
+        return new MalformedMessageException("Unexpected reply from Redis to a queue operation: '" + code + "'");
     }
 
     /**
@@ -121,7 +121,7 @@ final class QueueReplies {
             }
             return -1;
         } catch (RuntimeException e) {
-            throw new MalformedMessageException("Redis answered an operation with something else: " + e);
+            throw new MalformedMessageException("Unexpected reply from Redis to a queue operation: " + e);
         }
     }
 
@@ -282,7 +282,9 @@ final class QueueReplies {
         static Leaving read(byte[] packed) throws MalformedMessageException {
             ByteBuffer in = ByteBuffer.wrap(packed);
             if (in.remaining() < 4) {
-                throw new MalformedMessageException("a move has only " + in.remaining() + " bytes");
+                throw new MalformedMessageException(
+                        "A dead letter or redriven message in Redis is damaged: it has only " + in.remaining()
+                                + " bytes");
             }
             String to = new String(StoredMessage.take(in, in.getInt()), StandardCharsets.UTF_8);
             String reason = new String(StoredMessage.take(in, in.getInt()), StandardCharsets.UTF_8);
@@ -359,7 +361,8 @@ final class QueueReplies {
             }
         }
         if (at != mask.length) {
-            throw new MalformedMessageException("Redis answered for " + mask.length + " of " + at + " receipts");
+            throw new MalformedMessageException(
+                    "Unexpected reply: Redis answered for " + mask.length + " of " + at + " receipts");
         }
         return stale;
     }
@@ -371,7 +374,7 @@ final class QueueReplies {
                     ? Optional.empty()
                     : Optional.of(new QueueInfo(queue, Long.parseLong(text(reply, 17)), counted(reply)));
         } catch (RuntimeException e) {
-            throw new MalformedMessageException("Redis answered the look at a queue with something else: " + e);
+            throw new MalformedMessageException("Unexpected reply from Redis while reading a queue: " + e);
         }
     }
 

@@ -98,7 +98,7 @@ final class RedisAddress {
         String number = parameter("database")
                 .or(() -> parameter("db"))
                 .orElse(isSocket() ? "" : parts.group(2).replaceFirst("/", ""));
-        require(number.matches("\\d{0,9}"), "has a database that is no number, as in redis://host:6379/0");
+        require(number.matches("\\d{0,9}"), "has a database that is not a number; write it as in redis://host:6379/0");
         database = number.isEmpty() ? 0 : Integer.parseInt(number);
         primaryName = parameter("sentinelMasterId").orElse(parts.group(4) == null ? "" : decode(parts.group(4)));
         require(!isSentinel() || !primaryName.isEmpty(), "must end with '#' and the name that Sentinel monitors");

@@ -374,7 +374,7 @@ final class RedisChannel {
             if (!hasMoved) {
                 current.looksElsewhere.set(0);
             } else if (current.looksElsewhere.incrementAndGet() >= MOVED_LOOKS) {
-                note(current, Sign.MOVED, "the name leads to another server");
+                note(current, Sign.MOVED, "its host name now resolves to another server");
             }
         });
     }

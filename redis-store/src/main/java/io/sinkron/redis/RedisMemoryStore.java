@@ -200,7 +200,7 @@ final class RedisMemoryStore implements MemoryStore {
                         return CompletableFuture.completedFuture(usage(reply));
                     } catch (MalformedMessageException | RuntimeException e) {
                         return CompletableFuture.failedFuture(
-                                new StoreException("Redis answered an upkeep with something else: " + e, true));
+                                new StoreException("Unexpected reply from Redis during cache maintenance: " + e, true));
                     }
                 });
     }
@@ -331,7 +331,7 @@ final class RedisMemoryStore implements MemoryStore {
 
     private static MemoryAnswer read(List<Object> reply, long clusterMillis) throws MalformedMessageException {
         if (reply.size() < 2 || !(reply.get(0) instanceof byte[] code) || !(reply.get(1) instanceof byte[] value)) {
-            throw new MalformedMessageException("Redis answered an operation with something else");
+            throw new MalformedMessageException("Unexpected reply from Redis to a cache operation");
         }
         try {
             return switch (code[0]) {
@@ -340,7 +340,8 @@ final class RedisMemoryStore implements MemoryStore {
                 case 'x' -> swept(code, value);
                 case 'g' -> new MemoryAnswer.Fetched(decode(value));
                 case 'a' -> new MemoryAnswer.Fetched(absent(code, number(value), clusterMillis));
-                default -> throw new MalformedMessageException("Redis answered an operation with " + code[0]);
+                default ->
+                    throw new MalformedMessageException("Unexpected reply from Redis to a cache operation: " + code[0]);
             };
         } catch (NumberFormatException e) {
             throw new MalformedMessageException("Redis answered with a bad number: " + e.getMessage());
@@ -410,7 +411,7 @@ final class RedisMemoryStore implements MemoryStore {
 
     private static void checkNumber(String name, long value) {
         if (value < 0 || value >= MAX_NUMBER) {
-            throw new IllegalArgumentException(name + " is " + value + ", allowed are 0 to 2^53 - 1");
+            throw new IllegalArgumentException(name + " is " + value + ", but must be between 0 and 2^53 - 1");
         }
     }
 
@@ -445,7 +446,8 @@ final class RedisMemoryStore implements MemoryStore {
             int count = Integer.parseInt(new String(removed, 1, removed.length - 1, StandardCharsets.US_ASCII));
             return new MemoryAnswer.Swept(count, next.equals(END) ? "" : next);
         } catch (NumberFormatException e) {
-            throw new MalformedMessageException("Redis answered a sweep with a bad number: " + e.getMessage());
+            throw new MalformedMessageException(
+                    "Redis answered with a bad number while old cache entries were removed: " + e.getMessage());
         }
     }
 

@@ -66,7 +66,7 @@ public record RedisOptions(
         Objects.requireNonNull(prefix, "prefix");
         if (!PREFIX.matcher(prefix).matches()) {
             throw new IllegalArgumentException(
-                    "prefix is '" + prefix + "', allowed are 1 to 64 of A-Z a-z 0-9 . _ : -");
+                    "prefix is '" + prefix + "', but must have 1 to 64 of the characters A-Z a-z 0-9 . _ : -");
         }
         inRange("connectTimeout", connectTimeout, Duration.ofMillis(10), Duration.ofMinutes(5));
         inRange("commandTimeout", commandTimeout, Duration.ofMillis(10), Duration.ofMinutes(5));
@@ -189,13 +189,13 @@ public record RedisOptions(
 
     private static void inRange(String name, long value, long min, long max) {
         if (value < min || value > max) {
-            throw new IllegalArgumentException(name + " is " + value + ", allowed are " + min + " to " + max);
+            throw new IllegalArgumentException(name + " is " + value + ", but must be between " + min + " and " + max);
         }
     }
 
     private static void inRange(String name, Duration value, Duration min, Duration max) {
         if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
-            throw new IllegalArgumentException(name + " is " + value + ", allowed are " + min + " to " + max);
+            throw new IllegalArgumentException(name + " is " + value + ", but must be between " + min + " and " + max);
         }
     }
 }

@@ -193,8 +193,8 @@ final class RedisQueueStore implements QueueStore {
             QueueReplies reader = new QueueReplies(queue, epoch);
             try {
                 if (replies.size() > batch.size()) {
-                    throw new MalformedMessageException(
-                            "Redis answered " + replies.size() + " of " + batch.size() + " operations");
+                    throw new MalformedMessageException("Unexpected reply: Redis answered " + replies.size() + " of "
+                            + batch.size() + " operations");
                 }
                 for (int i = 0; i < replies.size(); i++) {
                     PendingOperation pending = batch.get(i);
@@ -211,7 +211,8 @@ final class RedisQueueStore implements QueueStore {
                             index.dropped(queue, epoch, index.forgetting(queue));
                         }
                     } else if (i < replies.size() - 1) {
-                        throw new MalformedMessageException("Redis went on behind an unfinished operation");
+                        throw new MalformedMessageException(
+                                "Unexpected reply: Redis ran further queue operations after an unfinished one");
                     }
                 }
             } catch (MalformedMessageException e) {
@@ -268,7 +269,7 @@ final class RedisQueueStore implements QueueStore {
     @Override
     public CompletionStage<List<QueueAnswer>> execute(String queue, long epoch, List<QueueOp> operations) {
         if (epoch < 0 || epoch >= MAX_EPOCH) {
-            throw new IllegalArgumentException("epoch is " + epoch + ", allowed are 0 to 2^53 - 1");
+            throw new IllegalArgumentException("epoch is " + epoch + ", but must be between 0 and 2^53 - 1");
         }
         StoreException refusal = isClosed.get() ? new StoreException("the store is closed", false) : routes.refusal();
         if (refusal != null) {

@@ -179,7 +179,7 @@ public final class RedisStores implements AutoCloseable {
                 return RedisRoutes.connecting(servers, known.get(), e, options, parts);
             }
             servers.close();
-            throw new IOException("no Redis at " + servers + ": " + StoreErrors.rootMessage(e), e);
+            throw new IOException("cannot connect to Redis at " + servers + ": " + StoreErrors.rootMessage(e), e);
         }
     }
 

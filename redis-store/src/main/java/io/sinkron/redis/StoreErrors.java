@@ -161,7 +161,7 @@ final class StoreErrors {
         } else if (cause instanceof RedisCommandExecutionException) {
             return answered(message(cause));
         } else if (cause instanceof RedisException && isRejected(message(cause))) {
-            return new StoreException("Redis is away: " + message(cause), false);
+            return new StoreException("Redis is unreachable: " + message(cause), false);
         }
         return new StoreException("no answer from Redis: " + rootMessage(cause), true);
     }

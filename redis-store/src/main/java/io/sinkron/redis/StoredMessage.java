@@ -84,14 +84,15 @@ record StoredMessage(
 
     static StoredMessage read(ByteBuffer in) throws MalformedMessageException {
         if (in.remaining() < 18) {
-            throw new MalformedMessageException("a stored message has only " + in.remaining() + " bytes");
+            throw new MalformedMessageException(
+                    "A message in Redis is damaged: it has only " + in.remaining() + " bytes");
         }
         int priority = in.get();
         long enqueued = in.getLong();
         in.getLong(); // see expiresAtMillis
         byte[] tag = take(in, in.get() & 0xFF);
         if (tag.length < 8 || in.remaining() < 4) {
-            throw new MalformedMessageException("a stored message has no id");
+            throw new MalformedMessageException("A message in Redis is damaged: it has no id");
         }
         byte[] group = take(in, in.getInt());
         WireReader content = new WireReader(in);
@@ -119,7 +120,8 @@ record StoredMessage(
     /** So many bytes from there. */
     static byte[] take(ByteBuffer in, int size) throws MalformedMessageException {
         if (size < 0 || size > in.remaining()) {
-            throw new MalformedMessageException("a length is " + size + ", only " + in.remaining() + " bytes are left");
+            throw new MalformedMessageException("A message in Redis is damaged: a field needs " + size
+                    + " bytes, but only " + in.remaining() + " bytes are left");
         }
         byte[] taken = new byte[size];
         in.get(taken);

@@ -111,7 +111,7 @@ class TlsTest {
 
     @Test
     void theKeyStoreOfTheJvmCountsWhereTheUriNamesNoCertificate() throws Exception {
-        assertRefused(trusting(), "no Redis at rediss://");
+        assertRefused(trusting(), "cannot connect to Redis at rediss://");
         openssl("pkcs12 -export -in client.pem -inkey client.key -passout pass:secret -out client.p12");
         System.setProperty("javax.net.ssl.keyStore", file("client.p12"));
         System.setProperty("javax.net.ssl.keyStorePassword", "secret");

@@ -225,7 +225,9 @@ final class Journal implements WorldObserver {
                 lane = lanesByName.get(node.value());
                 text = deaf.equals(mute)
                         ? "is cut off from " + names(deaf)
-                        : deaf.size() > mute.size() ? "reaches no more " + names(deaf) : "hears no more " + names(mute);
+                        : deaf.size() > mute.size()
+                                ? "can no longer reach " + names(deaf)
+                                : "can no longer hear " + names(mute);
             }
         }
         return most == 0 ? Optional.empty() : Optional.of(begin(Kind.FAULT, lane, text));

@@ -54,7 +54,7 @@ public final class Seeds {
      */
     public static Seeds of(long... seeds) {
         if (seeds.length == 0) {
-            throw new IllegalArgumentException("no seed given");
+            throw new IllegalArgumentException("a simulation needs at least one seed");
         }
         return new Seeds(LongStream.of(seeds).boxed().toList(), NOWHERE);
     }

@@ -169,7 +169,8 @@ public final class Simulation {
          */
         public Builder duration(Duration virtual) {
             if (virtual.isNegative() || virtual.isZero() || virtual.compareTo(MAX_DURATION) > 0) {
-                throw new IllegalArgumentException("duration is " + virtual + ", allowed is up to " + MAX_DURATION);
+                throw new IllegalArgumentException(
+                        "duration is " + virtual + ", but must be positive and at most " + MAX_DURATION);
             }
             duration = virtual;
             return this;
@@ -218,7 +219,8 @@ public final class Simulation {
 
         private static int inRange(String name, int value, int least, int most) {
             if (value < least || value > most) {
-                throw new IllegalArgumentException(name + " is " + value + ", allowed are " + least + " to " + most);
+                throw new IllegalArgumentException(
+                        name + " is " + value + ", but must be between " + least + " and " + most);
             }
             return value;
         }

@@ -171,8 +171,8 @@ final class Surroundings implements World {
             if (isLost) {
                 scheduler.after(
                         there + delays.nextLong(NOTICE_NANOS),
-                        () -> answer.completeExceptionally(new ConnectionLostException(
-                                "The connection to the " + name + " was lost during '" + what + "'; it may be done")));
+                        () -> answer.completeExceptionally(new ConnectionLostException("The connection to the " + name
+                                + " was lost during '" + what + "', which may have taken effect")));
             }
             platform.awaitUninterruptibly(answer, Platform.FOREVER);
             return result(answer, told);

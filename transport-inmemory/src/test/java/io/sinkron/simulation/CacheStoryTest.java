@@ -50,7 +50,7 @@ class CacheStoryTest {
                         "prices.merge(\"apples\", 1, …) -> 102 (until)",
                         "prices.getAll([\"apples\", \"pears\"]) -> [\"apples\"=102, \"pears\"=nothing] (until)",
                         "prices.removeAsync(\"apples\") -> true (until)",
-                        "prices.get(\"\") -> key has 0 bytes, allowed are 1 to 512 (at once)"),
+                        "prices.get(\"\") -> key has 0 bytes, but must have between 1 and 512 (at once)"),
                 journal.story(new Story.Headline("", "", 0, 1, "", "")).entries().stream()
                         .map(entry -> entry.text() + Story.outcome(entry).replaceAll("until [\\d.]+ s", "until"))
                         .toList());

@@ -210,7 +210,8 @@ public sealed interface CacheAnswer extends Answer {
 
         @Override
         public String detail() {
-            return "The key has the version " + version + " (0: it is absent)";
+            return "The write was not applied, because the key has the version " + version
+                    + " (0 means absent), and not the expected one";
         }
     }
 
@@ -228,7 +229,8 @@ public sealed interface CacheAnswer extends Answer {
 
         @Override
         public String detail() {
-            return "The key has the version " + version + ", so what was loaded under the claim is outdated";
+            return "The loaded value was not cached, because the key changed to version " + version
+                    + " during the load";
         }
     }
 

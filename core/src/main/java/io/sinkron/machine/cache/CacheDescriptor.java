@@ -28,7 +28,8 @@ public record CacheDescriptor(long generation, String format) {
     /** Reads what {@link #encode} has written. */
     public static CacheDescriptor decode(Bytes bytes) {
         if (generationOf(bytes) == 0) {
-            throw new IllegalStateException("no descriptor of a cache that this release can read: " + bytes);
+            throw new IllegalStateException(
+                    "Cannot read the stored definition of a cache, which a newer release may have written: " + bytes);
         }
         ByteBuffer text = bytes.buffer().position(1 + Long.BYTES);
         return new CacheDescriptor(

@@ -108,7 +108,7 @@ final class Changes {
     /** Subscribes this node to exactly these caches. */
     void listen(long call, Set<String> regions) {
         if (!listen(regions, ofClients)) {
-            context.outbox.complete(call, new Refusal.Overloaded("listened caches", Interest.MAX_REGIONS));
+            context.outbox.complete(call, new Refusal.Overloaded("caches with listeners", Interest.MAX_REGIONS));
             return;
         }
         announceAgain();

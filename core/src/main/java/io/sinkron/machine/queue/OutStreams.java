@@ -306,7 +306,9 @@ final class OutStreams {
         Answer atDeadline() {
             if ((maybeDone || stage == Stage.SENT || stage == Stage.PROPOSED) && !RequestRules.isHarmless(request)) {
                 return new Refusal.OutcomeUnknown(
-                        stage == Stage.PROPOSED ? "the queue store's answer" : "the answer of the queue's owner");
+                        stage == Stage.PROPOSED
+                                ? "The store of the queue did not answer in time"
+                                : "The member that serves the queue did not answer in time");
             } else if (stage == Stage.GATHERED || stage == Stage.PROPOSED) {
                 return new Refusal.Unavailable("queue-store", 200);
             }

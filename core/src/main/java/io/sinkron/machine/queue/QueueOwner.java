@@ -553,7 +553,7 @@ final class QueueOwner {
 
     private boolean endUnknown(Work work, boolean maybeApplied) {
         if (maybeApplied && !RequestRules.isRepeatable(work.request)) {
-            state.finish(work, new Refusal.OutcomeUnknown("the queue store's answer"));
+            state.finish(work, new Refusal.OutcomeUnknown("The store of the queue did not answer in time"));
             return true;
         }
         work.maybeDone |= maybeApplied;

@@ -50,7 +50,7 @@ public final class RequestRules {
 
     private static Refusal name(String field, String name) {
         return name.indexOf('{') >= 0 || name.indexOf('}') >= 0
-                ? bad(field, "'" + name + "' has a brace")
+                ? bad(field, "'" + name + "' must not contain a brace")
                 : size(field, name, 1, Limits.MAX_NAME_BYTES);
     }
 
@@ -64,13 +64,13 @@ public final class RequestRules {
         int bytes = utf8Length(text);
         return bytes >= min && bytes <= max
                 ? null
-                : bad(field, "has " + bytes + " bytes, allowed are " + min + " to " + max);
+                : bad(field, "has " + bytes + " bytes, but must have between " + min + " and " + max);
     }
 
     private static Refusal elements(String field, int size, int min, int max) {
         return size >= min && size <= max
                 ? null
-                : bad(field, "has " + size + " elements, allowed are " + min + " to " + max);
+                : bad(field, "has " + size + " elements, but must have between " + min + " and " + max);
     }
 
     /** Messages of a queue can only move to another queue. */
@@ -124,7 +124,9 @@ public final class RequestRules {
                 || op instanceof QueueOp.Pause) {
             return null;
         }
-        return bad("operation", op.getClass().getSimpleName() + " is not for clients");
+        return bad(
+                "operation",
+                op.getClass().getSimpleName() + " is an internal operation, which clients may not request");
     }
 
     private static Refusal check(QueueOp.Enqueue enqueue) {
@@ -142,7 +144,7 @@ public final class RequestRules {
                 ? refusal
                 : bad(
                         "messages",
-                        "have " + bytes + " bytes together, headers included, allowed are 0 to "
+                        "have " + bytes + " bytes together, headers included, but must have between 0 and "
                                 + Limits.MAX_SEND_BYTES);
     }
 
@@ -186,7 +188,7 @@ public final class RequestRules {
         long bytes = sizeBytes(texts);
         return refusal != null || bytes <= Limits.MAX_SEND_BYTES
                 ? refusal
-                : bad(field, "have " + bytes + " bytes together, allowed are 0 to " + Limits.MAX_SEND_BYTES);
+                : bad(field, "have " + bytes + " bytes together, but must have between 0 and " + Limits.MAX_SEND_BYTES);
     }
 
     private static Refusal receipts(List<String> receipts) {
@@ -199,7 +201,9 @@ public final class RequestRules {
     }
 
     private static Refusal range(String field, long value, long min, long max) {
-        return value >= min && value <= max ? null : bad(field, "is " + value + ", allowed are " + min + " to " + max);
+        return value >= min && value <= max
+                ? null
+                : bad(field, "is " + value + ", but must be between " + min + " and " + max);
     }
 
     private static Refusal bad(String field, String detail) {
@@ -257,7 +261,7 @@ public final class RequestRules {
         if (answer instanceof Refusal.Unavailable
                 || answer instanceof Refusal.Overloaded
                 || answer instanceof QueueAnswer.Acked acked && !acked.stale().isEmpty()) {
-            return new Refusal.OutcomeUnknown("an earlier owner's or store call's answer");
+            return new Refusal.OutcomeUnknown("An earlier attempt to reach the queue did not get an answer");
         }
         boolean isDropped = answer instanceof QueueAnswer.NoSuchQueue
                 && request instanceof QueueRequest.Operate operate

@@ -205,7 +205,7 @@ final class Work {
         } else if (stage == Stage.PARKED || stage == Stage.WAKING) {
             return NOTHING_RECEIVED;
         } else if (mayHaveHappened && !RequestRules.isHarmless(request)) {
-            return new Refusal.OutcomeUnknown("the queue store's answer");
+            return new Refusal.OutcomeUnknown("The store of the queue did not answer in time");
         }
         return new Refusal.Unavailable("queue-store", RETRY_MILLIS);
     }

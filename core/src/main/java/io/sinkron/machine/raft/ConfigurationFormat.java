@@ -134,7 +134,8 @@ public final class ConfigurationFormat {
 
     private static byte[] bytes(ByteBuffer in, int length, int max) {
         if (length < 0 || length > max) {
-            throw new IllegalArgumentException("membership has a text of " + length + " bytes, allowed are " + max);
+            throw new IllegalArgumentException(
+                    "membership has a text of " + length + " bytes, but the limit is " + max);
         }
         byte[] bytes = new byte[length];
         in.get(bytes);

@@ -203,8 +203,8 @@ final class Leadership {
                 ? wanted.filter(able::contains)
                 : able.stream().findFirst();
         if (target.isEmpty()) {
-            return new TransferStarted.Refused(
-                    wanted.map(to -> to + " is not a voter that answers").orElse("no other voter answers"));
+            return new TransferStarted.Refused(wanted.map(to -> to + " is not a voter, or does not answer the leader")
+                    .orElse("no other voter answers, so none can take over the leadership"));
         }
         successor = target;
         transferDeadline = state.now() + state.options().electionTimeoutMaxNanos();
@@ -437,20 +437,22 @@ final class Leadership {
                     if (!now.contains(id)) {
                         return refused(
                                 Reconfigured.Reason.NO_SUCH_MEMBER,
-                                id + " is not a member, those are " + now.members());
+                                id + " is not a member; the members are " + now.members());
                     }
                 }
                 int voters = wantedVoters(now, change).size();
                 if (voters < 1 || voters > Configuration.MAX_VOTERS) {
                     return refused(
                             Reconfigured.Reason.BAD_REQUEST,
-                            "there would be " + voters + " voters, allowed are 1 to " + Configuration.MAX_VOTERS);
+                            "the change would leave " + voters + " voters, but a cluster must have between 1 and "
+                                    + Configuration.MAX_VOTERS);
                 }
                 int members = wanting(now, change).members().size();
                 if (members > Configuration.MAX_MEMBERS) {
                     return refused(
                             Reconfigured.Reason.BAD_REQUEST,
-                            "there would be " + members + " members, allowed are " + Configuration.MAX_MEMBERS);
+                            "the change would leave " + members + " members, but at most " + Configuration.MAX_MEMBERS
+                                    + " are allowed");
                 }
                 return Optional.empty();
             }

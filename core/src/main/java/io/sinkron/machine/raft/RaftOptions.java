@@ -126,7 +126,8 @@ public record RaftOptions(
         range("electionTimeoutMaxNanos", electionTimeoutMaxNanos, electionTimeoutMinNanos + 1, hour + 1);
         range("heartbeatNanos", heartbeatNanos, 1, electionTimeoutMinNanos / 2);
         if (!(clockDrift >= 0 && clockDrift < 0.5)) {
-            throw new IllegalArgumentException("clockDrift is " + clockDrift + ", allowed are 0 to below 0.5");
+            throw new IllegalArgumentException(
+                    "clockDrift is " + clockDrift + ", but must be at least 0 and less than 0.5");
         }
         range("maxBatchEntries", maxBatchEntries, 1, Integer.MAX_VALUE);
         range("maxBatchBytes", maxBatchBytes, 1, Long.MAX_VALUE);

@@ -96,8 +96,8 @@ final class RaftState {
             cluster = configurations.at(commitIndex).cluster();
         }
         if (log.lastTerm() > term) {
-            throw new IllegalArgumentException(
-                    "recovered log ends in term " + log.lastTerm() + ", beyond the recovered term " + term);
+            throw new IllegalArgumentException("the data directory is inconsistent: its log ends in term "
+                    + log.lastTerm() + ", beyond the recovered term " + term);
         }
     }
 
@@ -127,8 +127,8 @@ final class RaftState {
         Optional<StoredSnapshot> snapshot = recovered.snapshot();
         long snapshotIndex = snapshot.map(StoredSnapshot::index).orElse(0L);
         if (!headers.isEmpty() && headers.baseIndex() > snapshotIndex) {
-            throw new IllegalArgumentException("recovered log begins at " + (headers.baseIndex() + 1)
-                    + ", entries are missing after index " + snapshotIndex);
+            throw new IllegalArgumentException("the data directory is inconsistent: its log begins at "
+                    + (headers.baseIndex() + 1) + ", so entries are missing after index " + snapshotIndex);
         }
         if (headers.isEmpty()) {
             headers.reset(snapshotIndex, 0, 0);
@@ -142,8 +142,8 @@ final class RaftState {
             log.releaseTo(headers.baseIndex() + 1);
         }
         if (snapshot.isPresent() && !log.matches(snapshotIndex, snapshot.get().term())) {
-            throw new IllegalArgumentException("recovered log, from " + log.baseIndex() + " to " + log.lastIndex()
-                    + ", doesn't fit the snapshot at index " + snapshotIndex + " term "
+            throw new IllegalArgumentException("the data directory is inconsistent: its log, from " + log.baseIndex()
+                    + " to " + log.lastIndex() + ", doesn't fit the snapshot at index " + snapshotIndex + " term "
                     + snapshot.get().term());
         }
         return log;

@@ -290,7 +290,9 @@ final class ClientRequests {
             // The first attempt may reach the queue through the old member when there is room again.
             end(
                     open,
-                    new Refusal.OutcomeUnknown("the connection was lost, and the retry was refused for lack of room"));
+                    new Refusal.OutcomeUnknown(
+                            "the connection to the member was lost, and the retry was refused because of overload"
+                                    + " or a full store"));
         } else if (open.request instanceof ClientRequest.ToQueue to) {
             end(open, RequestRules.answerOf(to.request(), open.attempt > 1, answer));
         } else {

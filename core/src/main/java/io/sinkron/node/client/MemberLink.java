@@ -196,7 +196,7 @@ final class MemberLink {
         }
         return new Refusal.Unavailable(
                 isOpen() && status.isServing()
-                        ? "this client's member was busy"
+                        ? "this client's member was too busy to accept the call in time"
                         : reasons().get(0),
                 RETRY_MILLIS);
     }
@@ -415,7 +415,7 @@ final class MemberLink {
             phase = Phase.OPEN;
             listener.stayed(now);
         } else if (isLate || listener.isDrained()) {
-            leave(moveReason.isEmpty() ? "the clients spread over the members" : moveReason, true, now);
+            leave(moveReason.isEmpty() ? "the clients are being rebalanced over the members" : moveReason, true, now);
         }
     }
 

@@ -61,7 +61,8 @@ public final class GroupCalls {
     /** Takes a client's request to change the group. */
     public void call(Call.Reconfigure call, long now) {
         if (call.change().isEmpty()) {
-            outputs.complete(call.id(), new Refusal.BadRequest("", "the change names no node"));
+            outputs.complete(
+                    call.id(), new Refusal.BadRequest("", "the membership change names no node to add or remove"));
         } else {
             Open opened = new Open(call, Optional.of(call.change()), Optional.empty());
             opened.unanswered = call.isRepeated() ? 1 : 0;

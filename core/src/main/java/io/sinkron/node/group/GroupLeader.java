@@ -105,7 +105,8 @@ final class GroupLeader {
         }
         if (mustDrain(change, current, active)) {
             duties.drain(change.removed(), now + DRAIN_NANOS, now);
-            return decision(attempt, Verdict.DRAINING, change.removed() + " leaves the view first");
+            return decision(
+                    attempt, Verdict.DRAINING, change.removed() + " must first hand over their queues and cache keys");
         }
         return decision(attempt, raft.reconfigure(change, now));
     }
@@ -211,13 +212,13 @@ final class GroupLeader {
                 case BAD_REQUEST -> decision(attempt, Verdict.BAD_REQUEST, refused.detail());
             };
         }
-        return notNow(attempt, "this node does not lead");
+        return notNow(attempt, "the member that was asked is not the leader");
     }
 
     /** Decides on a transfer of leadership; empty if the request is outdated. */
     Optional<Decision> decide(NodeId from, long fromIncarnation, HandOver ask, long now) {
         if (raft.role() != Role.LEADER || raft.term() != ask.term()) {
-            return Optional.of(notNow(ask.attempt(), "this node does not lead"));
+            return Optional.of(notNow(ask.attempt(), "the member that was asked is not the leader"));
         }
         if (!isNewest(from, fromIncarnation, ask.attempt())) {
             return Optional.empty();
@@ -231,7 +232,8 @@ final class GroupLeader {
                     ask.attempt(), Verdict.NO_SUCH_MEMBER, ask.to().get() + " is not a voting member of the cluster"));
         }
         if (ask.to().isEmpty() && group.votingNodes().size() < 2) {
-            return Optional.of(decision(ask.attempt(), Verdict.BAD_REQUEST, "there is no other voting member"));
+            return Optional.of(decision(
+                    ask.attempt(), Verdict.BAD_REQUEST, "there is no other voting member to take over the leadership"));
         }
         TransferStarted outcome = raft.transfer(ask.to(), now);
         if (outcome instanceof TransferStarted.Started) {
@@ -239,7 +241,9 @@ final class GroupLeader {
         }
         return Optional.of(notNow(
                 ask.attempt(),
-                outcome instanceof TransferStarted.Refused refused ? refused.detail() : "this node does not lead"));
+                outcome instanceof TransferStarted.Refused refused
+                        ? refused.detail()
+                        : "the member that was asked is not the leader"));
     }
 
     private boolean isNewest(NodeId from, long fromIncarnation, long attempt) {

@@ -86,13 +86,15 @@ public final class Proposer {
         Bytes encoded = CommandWire.encode(new Command(id, Math.min(lowestOpen(), nextSequence), body));
         if (encoded.size() > limits.maxCommandBytes()) {
             return Optional.of(new Refusal.BadRequest(
-                    "", "the command has " + encoded.size() + " bytes, allowed are " + limits.maxCommandBytes()));
+                    "",
+                    "the request has " + encoded.size() + " bytes, but maxCommandBytes allows only "
+                            + limits.maxCommandBytes()));
         }
         try {
             // Every replica decodes the command, and would stop at one that it can't read, again at each start.
             CommandWire.decode(encoded);
         } catch (MalformedMessageException e) {
-            return Optional.of(new Refusal.BadRequest("", "the command can't be stored: " + e.getMessage()));
+            return Optional.of(new Refusal.BadRequest("", "the request can't be stored in the log: " + e.getMessage()));
         }
         nextSequence++;
         Pending pending = new Pending(id, purpose, encoded);
@@ -360,7 +362,8 @@ public final class Proposer {
         if (!pending.isSent) {
             return new Refusal.Unavailable("no leader", 500);
         }
-        return new Refusal.OutcomeUnknown("The command was sent to the leader but not applied before the deadline");
+        return new Refusal.OutcomeUnknown(
+                "The request was sent to the leader, but was not confirmed before the deadline");
     }
 
     /** A call that ended at its deadline. */

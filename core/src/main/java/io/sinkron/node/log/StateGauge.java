@@ -83,8 +83,8 @@ public final class StateGauge {
 
     private void reportDisk() {
         if (diskBytes < heapBytes) {
-            outputs.report(FindingCode.DISK_FILLING.finding("this node's disk has room for a replicated state of "
-                    + diskBytes / MEBIBYTE + " MiB, and its heap for " + heapBytes / MEBIBYTE + " MiB"));
+            outputs.report(FindingCode.DISK_FILLING.finding("this node's disk has room for a replicated state of only "
+                    + diskBytes / MEBIBYTE + " MiB, although its heap would allow " + heapBytes / MEBIBYTE + " MiB"));
         } else {
             outputs.resolve(FindingCode.DISK_FILLING, "");
         }

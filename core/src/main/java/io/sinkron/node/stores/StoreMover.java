@@ -99,7 +99,7 @@ public final class StoreMover {
             settle(without + " can't use an external store: they are down, can't reach it, or were started without"
                     + " one; start every member with --redis, and try again");
         } else if (!stores.hasExternal(move.place())) {
-            settle("the leader has no external store");
+            settle("the leader has no external store; start every member with --redis, and try again");
         } else if (isMemory) {
             begin();
         } else {
@@ -340,9 +340,9 @@ public final class StoreMover {
      */
     private void fenced(long fence) {
         if (fence == passed) {
-            settle(
-                    "the external store was used in view " + fence
-                            + " of another cluster, and this cluster can't reach that number: delete its keys, or start all nodes with another --redis-prefix, and try again");
+            settle("another cluster has used the external store up to epoch " + fence
+                    + ", which is too high for this cluster to take over: delete its keys, or start all nodes"
+                    + " with another --redis-prefix, and try again");
         } else {
             passed = fence;
             proposer.housekeeping(new PassEpoch(fence), true, now);

@@ -71,7 +71,7 @@ record CacheParts<K, V>(
         if (computed != null && computed.key().equals(key) && computed.cache().equals(config.name())) {
             throw Arguments.bad(
                     "key",
-                    "the function of a computed update writes or loads its own key in the cache '" + config.name()
+                    "a compute function must not write or load its own key in the cache '" + config.name()
                             + "'; return the new value instead");
         }
     }

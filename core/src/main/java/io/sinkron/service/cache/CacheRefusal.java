@@ -5,9 +5,6 @@ import io.sinkron.cache.CoherentCache;
 
 /** Why a {@link CoherentCache} did not do what it was asked for, where the cause isn't the cluster's but that of the user's own parts. Immutable. */
 public sealed interface CacheRefusal extends Refusal {
-    /** {@return the cache's name} */
-    String cache();
-
     /**
      * The cache is used with other codecs than here, or is open in this process with other options.
      *
@@ -23,7 +20,14 @@ public sealed interface CacheRefusal extends Refusal {
 
         @Override
         public String detail() {
-            return "The cache '" + cache + "' is used with [" + there + "], and here with [" + here + "]";
+            return "Cache '" + cache + "' is already in use with " + readable(there) + ", but this call uses "
+                    + readable(here) + ". Use the same configuration everywhere, or another name";
+        }
+
+        /** Spells out a codec pair such as {@code keys=utf8 values=long}, which may be part of a map of options. */
+        private static String readable(String options) {
+            return options.replaceFirst("^\\{(.*)}$", "$1")
+                    .replaceFirst("(?:codecs=)?keys=(\\S+) values=", "the key codec $1 and the value codec ");
         }
     }
 

@@ -83,7 +83,9 @@ public final class ChangeFeed {
         return lines.inside(new Listen(Set.copyOf(sinks.keySet())), CallOptions.DEFAULT, Function.identity())
                 .whenComplete((answer, error) -> {
                     if (error != null) {
-                        LOG.warn("the listeners of caches could not be announced", error);
+                        LOG.warn(
+                                "Could not register this node's cache listeners with the cluster, so they may miss events",
+                                error);
                     }
                 });
     }

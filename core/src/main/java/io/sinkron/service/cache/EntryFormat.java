@@ -195,7 +195,8 @@ final class EntryFormat<K, V> {
     private static byte[] payload(Bytes stored) {
         int unknown = stored.at(0) & ~(LOADED | IDLE | LoadTimes.FLAG);
         if (unknown != 0) {
-            throw new IllegalStateException("a later release wrote it, with the flags " + unknown);
+            throw new IllegalStateException(
+                    "the entry was written by a later release, with the unknown flags " + unknown);
         }
         int head = (stored.at(0) & IDLE) == 0 ? 1 : 1 + Long.BYTES;
         return Arrays.copyOfRange(stored.array(), head, stored.size() - (LoadTimes.isIn(stored) ? Long.BYTES : 0));

@@ -43,7 +43,8 @@ public final class NamedCaches {
                     && options.partitionPolicy() != PartitionPolicy.SERVE_STALE) {
                 throw Arguments.bad(
                         "partitionPolicy",
-                        "the cache '" + config.name() + "' can serve stale values only if the node's cacheOptions do");
+                        "the cache '" + config.name()
+                                + "' can use SERVE_STALE only if the node's own partitionPolicy is SERVE_STALE too");
             }
             TypedCache<K, V> cache = new TypedCache<>(config, options, lines, feed, collector, claims, this::closed);
             open.put(config.name(), cache);

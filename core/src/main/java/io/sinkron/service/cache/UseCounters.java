@@ -45,8 +45,8 @@ final class UseCounters {
         slowComputes.increment();
         if (Long.bitCount(slowComputes.sum()) == 1) {
             LOG.warn(
-                    "a function of a computed update of the cache '{}' took {} ms, longer than its key is kept from"
-                            + " other writers ({} ms), so it may have to run again; {} so far",
+                    "A compute function of cache '{}' took {} ms, but its key is locked for only {} ms, so"
+                            + " it may run again ({} so far)",
                     cache,
                     TimeUnit.NANOSECONDS.toMillis(nanos),
                     TimeUnit.NANOSECONDS.toMillis(maxComputeNanos),
@@ -59,8 +59,8 @@ final class UseCounters {
         long count = undecodable.incrementAndGet();
         if (Long.bitCount(count) == 1) {
             LOG.warn(
-                    "An entry of the cache '{}' does not decode and is reloaded; {} so far. Give a codec a"
-                            + " new id when its bytes change",
+                    "An entry of the cache '{}' cannot be decoded and is reloaded ({} so far). Give a codec"
+                            + " a new id when its format changes",
                     cache,
                     count,
                     failure);
@@ -81,8 +81,8 @@ final class UseCounters {
         long count = failedRefreshes.incrementAndGet();
         if (Long.bitCount(count) == 1) {
             LOG.warn(
-                    "The loader of the cache '{}' failed to refresh an entry, which keeps its old value; {} such in"
-                            + " all. Check the loader's store",
+                    "The loader of the cache '{}' failed to refresh an entry, which keeps its old value ({}"
+                            + " failures so far). Check the loader's data source",
                     cache,
                     count,
                     failure);

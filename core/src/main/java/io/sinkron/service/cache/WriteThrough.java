@@ -105,8 +105,9 @@ final class WriteThrough<K, V> {
             Bytes stored = later.value()
                     .filter(value -> !EntryFormat.isLoaded(value))
                     .orElseThrow(() -> new IndeterminateException(new Refusal.OutcomeUnknown(
-                            "The first call changed the entry, which has been removed or has expired since. Whether it"
-                                    + " reached the store is not known: read the key, and don't repeat this call")));
+                            "An earlier call with this idempotency key changed the entry, which has since been"
+                                    + " removed or has expired. Its write may or may not have reached your database: read the"
+                                    + " key, and don't repeat this call")));
             return written(caller, key, line, stored, () -> parts.format().valueOf(key.key(), stored), later.version());
         });
     }
@@ -172,7 +173,8 @@ final class WriteThrough<K, V> {
     private static @Nullable Void done(@Nullable Throwable unsettled) {
         if (unsettled != null) {
             throw new IndeterminateException(new Refusal.OutcomeUnknown(
-                    "The store has the write, but the cache could not be asked for what was loaded meanwhile: "
+                    "The cache's writer has stored the value, but the cache may still hold an older one that"
+                            + " was loaded meanwhile: "
                             + Failures.cause(unsettled).getMessage()));
         }
         return null;

@@ -68,7 +68,7 @@ final class CrashBackoff {
             }
             count.record(locks, tick, Math.min(deaths + 1, AttemptCount.LIMIT));
         } catch (SinkronException | IllegalArgumentException uncounted) {
-            LOG.debug("A run is not counted in '{}': {}", count.name(), uncounted.toString());
+            LOG.debug("Could not update the job's crash counter '{}': {}", count.name(), uncounted.toString());
         }
         return Optional.empty();
     }

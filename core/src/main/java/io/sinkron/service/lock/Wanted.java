@@ -8,6 +8,7 @@ import io.sinkron.lock.LockOwner;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.node.Call;
+import io.sinkron.service.CallSubject;
 import io.sinkron.service.Calls;
 import io.sinkron.service.Operation;
 import io.sinkron.service.Request;
@@ -89,7 +90,7 @@ record Wanted(
         long leastMillis = Arguments.millis("holdAtLeast", first.holdAtLeast(), 0, LockRequest.MAX_HOLD.toMillis());
         Arguments.millis("holdAtMost", first.holdAtMost(), 0, LockRequest.MAX_HOLD.toMillis());
         if (leastMillis > 0 && (isForAll || first.mode() == LockMode.SHARED)) {
-            throw Arguments.bad("holdAtLeast", "holdAtLeast is for one exclusive lock at a time");
+            throw Arguments.bad("holdAtLeast", "holdAtLeast can be used only when acquiring a single exclusive lock");
         }
         return new Wanted(requests, isForAll, permits, first.maxWait(), OptionalLong.empty(), false);
     }
@@ -125,7 +126,8 @@ record Wanted(
 
     /** Begins the operation that ends with the handle. */
     Operation<Grant> begin(Calls calls) {
-        return calls.beginGrant(CallOptions.DEFAULT, askedWait, Grant::revoke);
+        return calls.<Grant>beginGrant(CallOptions.DEFAULT, askedWait, Grant::revoke)
+                .about(CallSubject.locks(first().lock(), requests.size() - 1));
     }
 
     /** Returns the request with the part of its wait that is left in the operation from {@link #begin}. */

@@ -92,7 +92,10 @@ final class HandlerThreads {
             refused = List.copyOf(tasks);
             tasks.clear();
         }
-        LOG.warn("The process can start no thread for {} handler(s); their messages go back", refused.size());
+        LOG.warn(
+                "The process cannot start threads for {} handler(s), so their messages return to the"
+                        + " queue. Check its thread limit",
+                refused.size());
         refused.forEach(Task::refused);
     }
 
@@ -103,7 +106,8 @@ final class HandlerThreads {
             return;
         }
         try {
-            Thread successor = Objects.requireNonNull(factory.newThread(() -> work(true)), "the factory returned null");
+            Thread successor = Objects.requireNonNull(
+                    factory.newThread(() -> work(true)), "the consumer's thread factory returned null");
             successor.setContextClassLoader(Thread.currentThread().getContextClassLoader());
             successor.start();
         } catch (Throwable none) {

@@ -3,6 +3,7 @@ package io.sinkron.service.queue;
 import io.sinkron.Answer;
 import io.sinkron.Refusal;
 import io.sinkron.machine.queue.NeededLevel;
+import io.sinkron.service.CallSubject;
 import io.sinkron.service.Calls;
 import io.sinkron.service.Operation;
 import io.sinkron.spi.NewMessage;
@@ -37,7 +38,7 @@ final class LatestSends {
      * @param message has the key as its group, and the quiet time as its delay
      */
     CompletableFuture<String> send(String queue, NewMessage message, Duration timeout) {
-        Operation<String> call = calls.begin(timeout);
+        Operation<String> call = calls.<String>begin(timeout).about(CallSubject.send(queue));
         LatestSend send = new LatestSend(calls, queue, message, call);
         if (refusedUntilNanos - now() > 0) {
             return call.endWith(send.withLine()).future();

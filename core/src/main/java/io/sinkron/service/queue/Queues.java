@@ -99,8 +99,8 @@ public final class Queues implements QueueService, ClientQueues {
     QueueSettings change(String queue, UnaryOperator<QueueSettings> change) {
         QueueSettings before = Blocking.join(
                 () -> calls.call(to(queue, new QueueRequest.Describe()), CallOptions.DEFAULT, Queues::settingsIn));
-        QueueOp configure =
-                new QueueOp.Configure(Objects.requireNonNull(change.apply(before), "the change returned null"));
+        QueueOp configure = new QueueOp.Configure(
+                Objects.requireNonNull(change.apply(before), "the function passed to reconfigure returned null"));
         return Blocking.join(() -> {
             Operation<QueueSettings> call = calls.begin(CallOptions.DEFAULT);
             return call.endWith(step(call, queue, configure, QueueAnswer.Configured.class)
@@ -431,7 +431,7 @@ public final class Queues implements QueueService, ClientQueues {
         Optional<QueueOp.Place> place = QueueOp.Place.parse(after);
         if (place.isEmpty() && !after.isEmpty()) {
             return CompletableFuture.failedFuture(
-                    Arguments.bad("after", "after must be the next() of another page of this queue"));
+                    Arguments.bad("after", "'after' must be the value of next() from an earlier page of this queue"));
         }
         return operate(queue, new QueueOp.Peek(state, place, limit), options, QueueAnswer.Peeked.class);
     }

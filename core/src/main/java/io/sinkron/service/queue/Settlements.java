@@ -139,12 +139,15 @@ final class Settlements {
                 finish(one, () -> {});
             } else if (Failures.cause(error) instanceof BadRequestException refused) {
                 // The cluster or its store doesn't know the call, so a repetition would leave the message hidden.
-                LOG.warn("The handler could not settle {}; the delivery fails: {}", message, refused.getMessage());
+                LOG.warn(
+                        "The handler could not acknowledge, retry or reject {}; the delivery counts as failed: {}",
+                        message,
+                        refused.getMessage());
                 retry(message, refused.toString());
                 finish(one, () -> {});
             } else {
                 LOG.warn(
-                        "The handler could not settle {}; the consumer repeats the call: {}",
+                        "The handler could not acknowledge, retry or reject {}; the consumer repeats the call: {}",
                         message,
                         Failures.cause(error).getMessage());
                 send(call.operation(), one, true, () -> {});
@@ -189,7 +192,8 @@ final class Settlements {
 
     private void warn(List<? extends HeldMessage<?>> messages, String cause) {
         LOG.warn(
-                "The queue did not take the result of {} handled message(s), such as {}; they may be delivered again: {}",
+                "The queue did not record the result of {} handled message(s), such as {}; they may be"
+                        + " delivered again: {}",
                 messages.size(),
                 messages.get(0),
                 cause);

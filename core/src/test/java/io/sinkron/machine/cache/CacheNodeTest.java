@@ -150,7 +150,7 @@ class CacheNodeTest {
         assertNull(lone.answer(read));
         lone.tick(lone.timeout);
         Refusal.Unavailable refusal = (Refusal.Unavailable) lone.answer(read);
-        assertEquals("this node has no lease", refusal.reason());
+        assertEquals("this node has no valid lease", refusal.reason());
     }
 
     @Test

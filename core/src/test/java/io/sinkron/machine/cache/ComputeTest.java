@@ -117,7 +117,7 @@ class ComputeTest {
         assertInstanceOf(CacheAnswer.Written.class, lone.answer(put));
         lone.tick(lone.timeout);
         Refusal late = assertInstanceOf(Refusal.Unavailable.class, lone.answer(computed));
-        assertTrue(late.detail().contains("the update's function has not returned"), late.detail());
+        assertTrue(late.detail().contains("the compute function has not returned in time"), late.detail());
     }
 
     @Test

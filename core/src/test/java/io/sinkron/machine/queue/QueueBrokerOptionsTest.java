@@ -8,9 +8,9 @@ import org.junit.jupiter.api.Test;
 class QueueBrokerOptionsTest {
     @Test
     void anInvalidValueIsRefusedWithItsNameAndRange() {
-        assertEquals("maxCalls is 0, allowed are 1 to 2147483647", refusalOf(0, 1, 4));
-        assertEquals("maxQueues is -5, allowed are 1 to 2147483647", refusalOf(1, -5, 4));
-        assertEquals("maxBatchOperations is 3, allowed are 4 to 2147483647", refusalOf(1, 1, 3));
+        assertEquals("maxCalls is 0, but must be between 1 and 2147483647", refusalOf(0, 1, 4));
+        assertEquals("maxQueues is -5, but must be between 1 and 2147483647", refusalOf(1, -5, 4));
+        assertEquals("maxBatchOperations is 3, but must be between 4 and 2147483647", refusalOf(1, 1, 3));
     }
 
     private static String refusalOf(int maxCalls, int maxQueues, int maxBatchOperations) {

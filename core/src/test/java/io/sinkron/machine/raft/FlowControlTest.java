@@ -158,7 +158,7 @@ class FlowControlTest {
                 () -> o.withSnapshots(1, 1, 0, -1));
         wrong.forEach(each -> {
             String message = assertThrows(IllegalArgumentException.class, each).getMessage();
-            assertTrue(message.matches("\\w+ is -?\\d+, allowed are \\d+ to \\d+"), message);
+            assertTrue(message.matches("\\w+ is -?\\d+, but must be between \\d+ and \\d+"), message);
         });
     }
 }

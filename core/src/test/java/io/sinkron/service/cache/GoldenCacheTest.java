@@ -52,6 +52,6 @@ class GoldenCacheTest {
         later[0] |= 8;
         CodecException refusal =
                 assertThrows(CodecException.class, () -> format(0).valueOf("k", Bytes.wrap(later)));
-        assertTrue(refusal.getMessage().contains("a later release wrote it"), refusal.getMessage());
+        assertTrue(refusal.getMessage().contains("written by a later release"), refusal.getMessage());
     }
 }

@@ -197,8 +197,9 @@ final class BucketQueue<K> {
         return runs.stream()
                 .filter(run -> Arrays.equals(run.changed, bucket))
                 .reduce((earlier, later) -> later)
-                .orElseThrow(() -> new IndeterminateException(
-                        new Refusal.OutcomeUnknown("the bucket was written, and has changed again before the answer")));
+                .orElseThrow(() -> new IndeterminateException(new Refusal.OutcomeUnknown(
+                        "the rate limit's bucket was written, but changed again before the write was confirmed,"
+                                + " so the tokens may have been consumed")));
     }
 
     private List<Runnable> failed(Throwable failure, List<Batch> runs) {

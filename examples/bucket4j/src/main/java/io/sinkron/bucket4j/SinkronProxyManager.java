@@ -141,13 +141,15 @@ public final class SinkronProxyManager<K> extends AbstractCompareAndSwapBasedPro
     /** Only the superclass's {@code execute} calls this. The superclass stays for programs that name it. */
     @Override
     protected CompareAndSwapOperation beginCompareAndSwapOperation(K key) {
-        throw new UnsupportedOperationException("buckets are changed by compute");
+        throw new UnsupportedOperationException(
+                "Sinkron updates buckets with compute(), and does not support compare-and-swap");
     }
 
     /** Only the superclass's {@code executeAsync} calls this. */
     @Override
     protected AsyncCompareAndSwapOperation beginAsyncCompareAndSwapOperation(K key) {
-        throw new UnsupportedOperationException("buckets are changed by compute");
+        throw new UnsupportedOperationException(
+                "Sinkron updates buckets with compute(), and does not support compare-and-swap");
     }
 
     @Override

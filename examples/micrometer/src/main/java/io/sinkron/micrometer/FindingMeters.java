@@ -17,7 +17,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class FindingMeters {
-    static final String HELP = "Findings of this node, by their code";
+    static final String HELP = "Current findings (health problems) of this node, by code and severity";
 
     private FindingMeters() {}
 
@@ -35,7 +35,7 @@ final class FindingMeters {
         }
         for (ServiceKind service : ServiceKind.values()) {
             Gauge.builder("sinkron.service.ready", node, at -> at.cluster().isReady(service) ? 1 : 0)
-                    .description("Whether this node serves the service")
+                    .description("1 if this node is ready for the service (locks, queues or caches), otherwise 0")
                     .tag("service", service.name().toLowerCase(Locale.ROOT))
                     .register(registry);
         }

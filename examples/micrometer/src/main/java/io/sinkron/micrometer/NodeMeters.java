@@ -27,10 +27,13 @@ final class NodeMeters {
     }
 
     private void cluster() {
-        gauge("ready", "Whether this node serves", at -> at.cluster().isReady() ? 1 : 0);
+        gauge(
+                "ready",
+                "1 if this node is ready to serve calls, otherwise 0",
+                at -> at.cluster().isReady() ? 1 : 0);
         gauge(
                 "leader",
-                "Whether this node leads",
+                "1 if this node is the leader, otherwise 0",
                 at -> at.cluster()
                                 .status()
                                 .leader()
@@ -41,7 +44,7 @@ final class NodeMeters {
         gauge("members", "Members of the cluster", at -> at.cluster().members().size());
         gauge(
                 "members.live",
-                "Members in the active view",
+                "Members that are live",
                 at -> at.cluster().members().stream()
                         .filter(ClusterMember::live)
                         .count());
@@ -63,7 +66,7 @@ final class NodeMeters {
                 at -> at.metrics().clients().moves());
         gauge(
                 "view.epoch",
-                "Epoch of the active view",
+                "Number that grows whenever the set of live members changes",
                 at -> at.cluster().status().active().epoch());
         gauge(
                 "feature.level",
@@ -96,11 +99,11 @@ final class NodeMeters {
         });
         gauge(
                 "state.full",
-                "Whether new messages and longer cache values are refused",
+                "1 if the replicated state is full, so that calls that add data are refused, otherwise 0",
                 at -> at.cluster().status().state().isFull() ? 1 : 0);
         counter(
                 "state.forgotten.early",
-                "Deduplication ids and idempotency keys that the cluster forgot before their time, for lack of room",
+                "Deduplication ids and idempotency keys that were forgotten early because memory was short",
                 at -> at.cluster().status().state().contents().forgottenEarly());
     }
 
@@ -115,11 +118,11 @@ final class NodeMeters {
                 at -> at.cluster().status().state().locks());
         gauge(
                 "lock.waiters",
-                "Acquires of the cluster that wait",
+                "Lock requests that are waiting, in the whole cluster",
                 at -> at.cluster().status().state().lockWaits());
         counter(
                 "lock.deadlocks",
-                "Acquires at this node that were refused as deadlocks",
+                "Lock requests at this node that were refused because they would have caused a deadlock",
                 at -> at.metrics().refusals().getOrDefault("deadlock", 0L));
         counter(
                 "queue.deliveries",
@@ -131,28 +134,31 @@ final class NodeMeters {
                 at -> at.metrics().redeliveries());
         counter(
                 "cache.hits",
-                "Reads that this node answered alone",
+                "Cache reads answered from this node's local copy",
                 at -> at.metrics().cache().hits());
         counter(
                 "cache.misses",
-                "Reads that needed another node or main memory",
+                "Cache reads that had to ask another node or the cache's store",
                 at -> at.metrics().cache().misses());
         counter(
                 "cache.invalidations",
-                "Lines that writes of other nodes invalidated",
+                "Local cache copies invalidated by writes at other nodes",
                 at -> at.metrics().cache().invalidations());
         counter(
                 "cache.write.backs",
-                "Values written back to main memory",
+                "Cache values that this node has saved to the cache's store",
                 at -> at.metrics().cache().writeBacks());
         counter(
                 "cache.evictions",
-                "Lines removed to make room",
+                "Local cache copies evicted to make room",
                 at -> at.metrics().cache().evictions());
-        gauge("cache.lines", "Lines of this node", at -> at.metrics().cache().size());
+        gauge(
+                "cache.lines",
+                "Cache entries of which this node holds a local copy",
+                at -> at.metrics().cache().size());
         gauge(
                 "cache.capacity.lines",
-                "Lines that this node has room for",
+                "Maximum number of cache entries of which this node can hold a local copy",
                 at -> at.metrics().cache().capacity());
     }
 

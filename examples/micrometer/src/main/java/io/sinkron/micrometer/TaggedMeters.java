@@ -36,36 +36,42 @@ final class TaggedMeters {
     private static final int MAX_CACHES = 100;
 
     private static final Family MESSAGES =
-            gauge("queue.messages", null, "Messages of the queues that this node owns, by state");
+            gauge("queue.messages", null, "Messages in the queues that this member serves, by state");
     private static final Family AGE = gauge("queue.oldest.message.age", "seconds", "Age of the oldest message");
     private static final Family DEAD = gauge(
             "queue.dead.messages",
             null,
-            "Messages that became dead letters or were dropped as such since the queue was made");
+            "Messages dead-lettered, or dropped for lack of a dead-letter queue, since the queue was created");
     private static final Family KIND = gauge("state.kind", "bytes", "Heap that the replicated state occupies, by kind");
     private static final Family LARGEST =
             gauge("state.largest", "bytes", "Heap that the largest queues and caches occupy in the replicated state");
     private static final Family STORED_ENTRIES =
             gauge("cache.stored.entries", null, "Entries of a cache in the whole cluster");
     private static final Family STORED = gauge("cache.stored", "bytes", "Size of a cache in the whole cluster");
-    private static final Family STORED_LOADED =
-            gauge("cache.stored.loaded", "bytes", "Room that the loaded values of a cache take in the whole cluster");
-    private static final Family STORED_LIMIT =
-            gauge("cache.stored.limit", "bytes", "The maxStoredBytes of a cache that has it");
+    private static final Family STORED_LOADED = gauge(
+            "cache.stored.loaded",
+            "bytes",
+            "Size of the values that a cache's loaders have stored, in the whole cluster");
+    private static final Family STORED_LIMIT = gauge(
+            "cache.stored.limit", "bytes", "Configured size limit of a cache in the whole cluster (maxStoredBytes)");
     private static final Family STORED_EVICTIONS =
             counter("cache.stored.evictions", "Entries that the cluster has evicted from a cache");
-    private static final Family JOB_FAILING = gauge("job.failing", null, "Always 1: a job that is failing");
-    private static final Family JOB_OVERDUE = gauge("job.overdue", null, "Always 1: a job that is overdue");
-    private static final Family JOB_PAUSED = gauge("job.paused", null, "Always 1: a job that is paused");
-    private static final Family CLIENTS = gauge("member.clients", null, "Clients of each member, as this node knows");
-    private static final Family RELEASE = gauge("member.release", null, "Always 1: the release of each live member");
+    private static final Family JOB_FAILING =
+            gauge("job.failing", null, "1 for each job that is failing; absent for other jobs");
+    private static final Family JOB_OVERDUE =
+            gauge("job.overdue", null, "1 for each job that is overdue; absent for other jobs");
+    private static final Family JOB_PAUSED =
+            gauge("job.paused", null, "1 for each job that is paused; absent for other jobs");
+    private static final Family CLIENTS =
+            gauge("member.clients", null, "Clients connected to each member, as last reported to this node");
+    private static final Family RELEASE =
+            gauge("member.release", null, "1 for each live member, with its Sinkron release as a label");
     private static final Family FINDINGS = gauge("findings", null, FindingMeters.HELP);
-    private static final Family EXPIRY =
-            gauge("certificate.expiry.timestamp", "seconds", "When a TLS certificate or authority ends, since 1970");
-    private static final Family ENQUEUED = counter("queue.enqueued", "Messages sent since the queue was made");
-    private static final Family ACKED = counter("queue.acked", "Messages acknowledged since the queue was made");
-    private static final Family REFUSALS =
-            counter("refusals", "Calls at this node that were refused, by the code of the problem");
+    private static final Family EXPIRY = gauge(
+            "certificate.expiry.timestamp", "seconds", "Expiry time of a TLS certificate or CA, as a Unix timestamp");
+    private static final Family ENQUEUED = counter("queue.enqueued", "Messages sent since the queue was created");
+    private static final Family ACKED = counter("queue.acked", "Messages acknowledged since the queue was created");
+    private static final Family REFUSALS = counter("refusals", "Calls at this node that were refused, by error code");
 
     private record Family(String name, @Nullable String unit, String help, boolean isCounter) {
         Series with(String... tags) {

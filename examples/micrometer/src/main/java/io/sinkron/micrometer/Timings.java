@@ -31,8 +31,8 @@ final class Timings {
             composite.getRegistries().forEach(part -> register(node, part));
             return;
         }
-        timing(node, registry, "lock.wait", "Time from an acquire to its grant", Metrics::lockWaits);
-        timing(node, registry, "lock.hold", "Time from a grant to its release", Metrics::lockHolds);
+        timing(node, registry, "lock.wait", "Time spent waiting to acquire a lock", Metrics::lockWaits);
+        timing(node, registry, "lock.hold", "Time for which a lock was held", Metrics::lockHolds);
         timing(node, registry, "log.write", "Time until log entries are durable, fsync included", Metrics::logWrites);
     }
 

@@ -198,7 +198,8 @@ public final class Outbox {
      */
     public static long resend(DataSource database, Instant since) throws SQLException {
         if (since.isBefore(Instant.EPOCH) || since.isAfter(MAX_TIME)) {
-            throw Arguments.bad("since", "since is " + since + ", allowed are " + Instant.EPOCH + " to " + MAX_TIME);
+            throw Arguments.bad(
+                    "since", "since is " + since + ", but must be between " + Instant.EPOCH + " and " + MAX_TIME);
         }
         String literal = "'" + SQL_TIME.format(since) + "'";
         return new Database(database, 0).runScript("resend", sql -> sql.replace(":since", literal));

@@ -30,7 +30,12 @@ public record OutboxMessage(String queue, Message<Bytes> message) {
     public OutboxMessage {
         Arguments.queueName("queue", queue);
         Message<Bytes> stamped = Headers.stamp(message, LONGEST_ID, LONGEST_ID);
-        Arguments.size("headers", stamped.headers().size(), "entries with the outbox's two", 0, Limits.MAX_HEADERS);
+        Arguments.size(
+                "headers",
+                stamped.headers().size(),
+                "entries, including the two that the outbox adds",
+                0,
+                Limits.MAX_HEADERS);
         DeferredMessages.check(stamped);
         message.headers().forEach((name, value) -> {
             Arguments.text("a header's name", name);

@@ -42,7 +42,8 @@ public final class OutboxMetrics implements MeterBinder {
     public void bindTo(MeterRegistry registry) {
         gauge("waiting", "Messages that wait for the relay", OutboxStatus::waiting)
                 .register(registry);
-        gauge("failed", "Messages that are set aside", OutboxStatus::failed).register(registry);
+        gauge("failed", "Outbox messages that could not be sent, and have the state 'failed'", OutboxStatus::failed)
+                .register(registry);
         gauge(
                         "oldest.age",
                         "Age of the oldest waiting message",

@@ -89,7 +89,7 @@ final class CacheSettings {
             case "", "initialCapacity", "recordStats" -> {
                 // These change no result.
             }
-            default -> throw new IllegalArgumentException("they have no such option; see sinkron.cache-defaults");
+            default -> throw new IllegalArgumentException("this option is not supported; see sinkron.cache-defaults");
         }
     }
 
@@ -109,7 +109,11 @@ final class CacheSettings {
     private static <T extends Comparable<T>> T within(String property, T value, T least, T most) {
         T nearest = value.compareTo(least) < 0 ? least : value.compareTo(most) > 0 ? most : value;
         if (!nearest.equals(value)) {
-            LOG.warn("Sinkron's caches take {} instead of {} from {}: that is their limit", nearest, value, property);
+            LOG.warn(
+                    "Sinkron's caches use {} instead of {} from {}, because it is the nearest value that they support",
+                    nearest,
+                    value,
+                    property);
         }
         return nearest;
     }

@@ -82,7 +82,9 @@ final class ListenerMethod {
     /** @throws IllegalStateException if the method or its annotation is wrong */
     static ListenerMethod of(AnnotatedMethod<QueueListener> source, Object bean, boolean isSingleton) {
         return source.read(() -> {
-            Assert.isTrue(isSingleton, "each instance of the bean would listen for ever; make it a singleton");
+            Assert.isTrue(
+                    isSingleton,
+                    "every instance of the bean would start a listener that never stops; make it a singleton");
             return new ListenerMethod(source, bean);
         });
     }

@@ -101,7 +101,8 @@ final class ListenerParameters {
         TypeDescriptor from = TypeDescriptor.valueOf(String.class);
         TypeDescriptor to = new TypeDescriptor(parameter);
         Assert.isTrue(
-                conversions.canConvert(from, to), "the header '" + name + "' is a text, and can't become a " + to);
+                conversions.canConvert(from, to),
+                "the header '" + name + "' is a string, and can't be converted to " + to);
         return delivery -> {
             String sent = delivery.headers().get(name);
             String text =

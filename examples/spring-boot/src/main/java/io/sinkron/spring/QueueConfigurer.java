@@ -76,7 +76,10 @@ final class QueueConfigurer {
                     || (cause instanceof UnavailableException away && away.isRetryable())) {
                 SystemPlatform.runLater(Duration.ofMillis(200), () -> configureLater(queue, settings));
             } else {
-                LOG.warn("The queue '{}' didn't get its settings: {}", queue.name(), cause.getMessage());
+                LOG.warn(
+                        "Could not apply the settings in sinkron.queues to the queue '{}': {}",
+                        queue.name(),
+                        cause.getMessage());
             }
             return null;
         });

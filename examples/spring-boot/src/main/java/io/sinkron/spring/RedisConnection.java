@@ -34,7 +34,10 @@ final class RedisConnection {
     static Runnable connect(SinkronProperties.Redis set, @Nullable File dataDirectory, Sinkron.Builder builder) {
         RedisOptions options = new RedisConnection(set).options;
         if (set.uri() == null) {
-            throw Property.wrong("redis.uri", "the other properties of Redis need it, such as redis://localhost:6379");
+            throw Property.wrong(
+                    "redis.uri",
+                    "this is required when other sinkron.redis properties are set; use a URI such as"
+                            + " redis://localhost:6379");
         }
         try {
             RedisStores stores = dataDirectory == null

@@ -70,7 +70,7 @@ class CacheSettingsTest {
                     .config("any", 3);
             assertEquals(List.of(Duration.ofDays(30), 7), List.of(config.timeToLive(), config.maxEntries()));
             assertEquals(1, logs.with("WARN", "softValues").size(), logs::toString);
-            assertEquals(1, logs.with("WARN", "their limit").size(), logs::toString);
+            assertEquals(1, logs.with("WARN", "the nearest value").size(), logs::toString);
         }
     }
 

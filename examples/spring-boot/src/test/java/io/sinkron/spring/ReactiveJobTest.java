@@ -260,7 +260,7 @@ class ReactiveJobTest {
         app.close();
         Apps.await(
                 "the loss is logged",
-                () -> !logs.with("WARN", "is used", "was cancelled").isEmpty());
+                () -> !logs.with("WARN", "is not repeated", "was cancelled").isEmpty());
         start(() -> runs.work(1), Scheduling.class, AtStart.class);
         Apps.await("the tick is skipped", () -> !logs.with("'once' skips").isEmpty());
         assertEquals("0 done, 1 at a time", runs.toString());
@@ -296,7 +296,7 @@ class ReactiveJobTest {
         assertFalse(inner.join().isStopRequested());
         apps.get(0).close();
         assertNull(call.join());
-        assertEquals(1, logs.with("hands its tick", "stopped for the shutdown").size(), logs::toString);
+        assertEquals(1, logs.with("leaves its tick", "stopped for the shutdown").size(), logs::toString);
         assertEquals(List.of(), failures());
     }
 

@@ -210,7 +210,7 @@ final class CacheRoutes {
         long version = present.map(CacheEntry::version).orElse(0L);
         if (version != ifVersion) {
             throw new ProblemException(Failures.versionMismatch(
-                    "The key has the version " + version + " (0: it is absent), not " + ifVersion, version));
+                    "The key has the version " + version + " (0 means absent), not " + ifVersion, version));
         }
         return false;
     }

@@ -155,7 +155,7 @@ final class EventRoutes {
                 feeds.values().forEach(EventFeed::signOfLife);
             }
         } catch (RuntimeException e) {
-            LOG.warn("Events could not be sent; the next ones are tried again", e);
+            LOG.warn("Could not send events to the readers of /events, who may miss some", e);
         }
     }
 

@@ -46,9 +46,12 @@ final class Failures {
             return Problem.badRequest(bad.field(), bad.getMessage()).outcome(Outcome.NOT_APPLIED);
         }
         if (failure instanceof CancellationException) {
-            return Problem.unavailable("stopping", "The node stops; what waited was cancelled", 1);
+            return Problem.unavailable(
+                    "stopping",
+                    "The node is stopping, and has cancelled the waiting request. Retry at another node",
+                    1);
         }
-        LOG.error("A request failed for a reason that it should not", failure);
+        LOG.error("An HTTP request failed with an unexpected exception", failure);
         return Problem.internal();
     }
 
@@ -67,8 +70,8 @@ final class Failures {
             case "no-such-queue" -> Problem.of(404, refusal.code(), "There is no such queue", detail);
             case "no-such-job" -> Problem.of(404, refusal.code(), "There is no such job", detail);
             case "job-state" -> Problem.of(409, refusal.code(), "The job's state does not allow this", detail);
-            case "not-holder" -> Problem.of(409, refusal.code(), "The lock is not held so", detail);
-            case "session-expired" -> Problem.of(410, refusal.code(), "The session is over", detail);
+            case "not-holder" -> Problem.of(409, refusal.code(), "The caller does not hold the lock", detail);
+            case "session-expired" -> Problem.of(410, refusal.code(), "The session has expired or was closed", detail);
             case "idempotency-mismatch" ->
                 Problem.of(422, refusal.code(), "The idempotency key was used for another request", detail);
             case "queue-full" -> {

@@ -49,7 +49,7 @@ final class Input {
     /** Braces would choose the slot of a Redis Cluster key. */
     static void checkQueue(String field, String queue) {
         if (queue.indexOf('{') >= 0 || queue.indexOf('}') >= 0) {
-            throw ProblemException.badRequest(field, "A queue's name has no braces");
+            throw ProblemException.badRequest(field, "A queue's name must not contain braces");
         }
     }
 
@@ -115,7 +115,8 @@ final class Input {
         int length = key.get().length();
         if (length < 1 || length > Limits.MAX_IDEMPOTENCY_KEY_CHARACTERS) {
             throw ProblemException.badRequest(
-                    IDEMPOTENCY_KEY, "The key has " + length + " characters, it must have 1 to 128");
+                    IDEMPOTENCY_KEY,
+                    "The idempotency key has " + length + " characters, but must have between 1 and 128");
         }
         return options.idempotent(key.get());
     }

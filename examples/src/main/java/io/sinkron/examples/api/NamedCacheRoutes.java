@@ -161,7 +161,7 @@ final class NamedCacheRoutes {
                     Bytes.wrap(ByteBuffer.allocate(Long.BYTES).putLong(number).array()));
         } catch (NumberFormatException noNumber) {
             throw ProblemException.badRequest(
-                    "key", "The keys of this cache are 64-bit integers, and '" + given.asUtf8() + "' is none");
+                    "key", "The keys of this cache are 64-bit integers, and '" + given.asUtf8() + "' is not one");
         }
     }
 

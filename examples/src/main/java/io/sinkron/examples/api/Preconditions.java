@@ -110,7 +110,8 @@ final class Preconditions {
     void refuseIdempotencyKey() {
         if (hasIdempotencyKey) {
             throw ProblemException.badRequest(
-                    Input.IDEMPOTENCY_KEY, "With this key, a write's condition must be * or one version in If-Match");
+                    Input.IDEMPOTENCY_KEY,
+                    "With an idempotency key, a write's condition must be * or one version in If-Match");
         }
     }
 

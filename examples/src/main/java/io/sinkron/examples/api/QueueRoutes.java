@@ -151,7 +151,8 @@ final class QueueRoutes {
         body.end();
         if (isUnhandled && (delay > 0 || deadLetter)) {
             throw new JsonException(
-                    "unhandled", "'unhandled' gives messages back at once: leave out 'delay_ms' and 'dead_letter'");
+                    "unhandled",
+                    "'unhandled' returns messages to the queue immediately: leave out 'delay_ms' and 'dead_letter'");
         }
         CallOptions options = Input.options(request);
         return Pending.of(

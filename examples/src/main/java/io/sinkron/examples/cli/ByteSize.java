@@ -18,7 +18,7 @@ record ByteSize(long bytes) {
     static ByteSize parse(String text) {
         Matcher matcher = FORM.matcher(OptionValues.word(text));
         if (!matcher.matches()) {
-            throw OptionValues.wrong(text, "is no size: write a number of bytes, or 256m, 64MB, 64Mi or 0.5g");
+            throw OptionValues.wrong(text, "is not a size: write a number of bytes, or 256m, 64MB, 64Mi or 0.5g");
         }
         BigDecimal bytes = matcher.group(1) != null
                 ? new BigDecimal(matcher.group(1))

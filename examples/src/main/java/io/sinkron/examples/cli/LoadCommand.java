@@ -123,7 +123,7 @@ final class LoadCommand implements Callable<Integer> {
         if (value < 1 || value > max) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "Invalid value for option '" + option + "': " + value + ", allowed are 1 to " + max);
+                    "Invalid value for option '" + option + "': " + value + " is not between 1 and " + max);
         }
     }
 

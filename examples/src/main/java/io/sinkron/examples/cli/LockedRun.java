@@ -76,7 +76,7 @@ final class LockedRun {
             }
             if (!isTold) {
                 isTold = true;
-                say("the lock '" + wanted.name() + "' can't be kept, and its command is ended: " + lock.loss());
+                say("the lock '" + wanted.name() + "' is lost, so its command is being stopped: " + lock.loss());
             }
             started.signal(isOver ? "KILL" : "TERM");
         }

@@ -128,7 +128,7 @@ final class MigrateCommand implements Callable<Integer> {
         peers.addresses().forEach((node, address) -> addresses.put(node, address.toString()));
         require(
                 lockLimits.isEmpty() || lockLimits.size() == LOCK_LIMITS,
-                "--old-lock-limits has " + lockLimits.size() + " numbers, needed are " + LOCK_LIMITS);
+                "--old-lock-limits has " + lockLimits.size() + " numbers, but must have " + LOCK_LIMITS);
         return new MigrationPlan(oldJar, addresses, directories(), target, cluster, keys(), external(), lockLimits);
     }
 
@@ -167,7 +167,7 @@ final class MigrateCommand implements Callable<Integer> {
         String word = OptionValues.word(external);
         require(
                 List.of("none", "queues", "cache", "both").contains(word),
-                "--external is '" + external + "', allowed are none, queues, cache and both");
+                "--external is '" + external + "', but must be none, queues, cache or both");
         require(redis == null || !word.equals("none"), "--external none contradicts --redis");
         return Optional.of(External.valueOf(word.toUpperCase(Locale.ROOT)));
     }

@@ -89,7 +89,9 @@ final class OptionValues {
         try {
             millis = form.startsWith("p") ? isoMillis(form) : sumOfParts(form);
         } catch (DateTimeParseException e) {
-            throw wrong(text, "is no time: write a whole number of " + unit + ", or 500ms, 5s, 1m30s, 2h, 7d or PT5S");
+            throw wrong(
+                    text,
+                    "is not a duration: write a whole number of " + unit + ", or 500ms, 5s, 1m30s, 2h, 7d or PT5S");
         }
         BigDecimal[] units = millis.divideAndRemainder(BigDecimal.valueOf(millisOfUnit));
         if (units[1].signum() != 0) {

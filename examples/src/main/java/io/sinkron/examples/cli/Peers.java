@@ -41,8 +41,8 @@ record Peers(SortedMap<NodeId, HostPort> addresses) {
             }
         }
         if (addresses.isEmpty() || addresses.size() > Configuration.MAX_VOTERS) {
-            throw new IllegalArgumentException(
-                    addresses.size() + " nodes, allowed are 1 to " + Configuration.MAX_VOTERS);
+            throw new IllegalArgumentException(addresses.size() + " nodes are listed, but there must be between 1 and "
+                    + Configuration.MAX_VOTERS);
         }
         return new Peers(addresses);
     }

@@ -284,7 +284,8 @@ final class QueueCommand {
                 acked = api.call("POST", path, receipts(receipts).put("repeated", true));
             }
             if (!acked.path("stale").isEmpty()) {
-                throw new CommandFailure("stale receipts: " + acked.path("stale"));
+                throw new CommandFailure("stale receipts: " + acked.path("stale")
+                        + ". Their deliveries had already ended, so they were not acknowledged");
             }
             return acked.path("acked").asInt();
         }

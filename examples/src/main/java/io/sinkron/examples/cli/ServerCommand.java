@@ -302,7 +302,8 @@ final class ServerCommand implements Callable<Integer> {
         if (joins && bind == null && !addresses.containsKey(self)) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "Missing option '--bind': with --join, '" + id + "' need not be among --peers, and isn't");
+                    "Missing option '--bind': '" + id
+                            + "' is not among --peers, so with --join it needs an address to listen on");
         }
         if (!joins && !addresses.containsKey(self)) {
             throw new ParameterException(
@@ -347,8 +348,9 @@ final class ServerCommand implements Callable<Integer> {
         if (stateBudget.bytes() < Limits.MIN_STATE_BUDGET_BYTES || stateBudget.bytes() > heap / 4 * 3) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "Invalid value for option '--state-budget': " + stateBudget.bytes() + " bytes, allowed are "
-                            + Limits.MIN_STATE_BUDGET_BYTES + " to three quarters of the heap, " + heap / 4 * 3);
+                    "Invalid value for option '--state-budget': " + stateBudget.bytes()
+                            + " bytes, but it must be between " + Limits.MIN_STATE_BUDGET_BYTES
+                            + " and three quarters of the heap, " + heap / 4 * 3);
         }
         return stateBudget.bytes();
     }

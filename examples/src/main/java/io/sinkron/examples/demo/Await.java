@@ -24,10 +24,11 @@ final class Await {
         } catch (ExecutionException e) {
             throw e.getCause() instanceof RuntimeException known ? known : new CompletionException(e.getCause());
         } catch (TimeoutException e) {
-            throw new IllegalStateException("nothing happened for " + PATIENCE.toSeconds() + " s", e);
+            throw new IllegalStateException(
+                    "the demo gave up waiting for the cluster after " + PATIENCE.toSeconds() + " s", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
+            throw new IllegalStateException("the demo was interrupted", e);
         }
     }
 
@@ -48,7 +49,7 @@ final class Await {
             Thread.sleep(millis);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
+            throw new IllegalStateException("the demo was interrupted", e);
         }
     }
 }

@@ -30,7 +30,7 @@ final class CacheTour {
         Sinkron first = cluster.node(ids.get(0));
         Sinkron second = cluster.node(ids.get(1));
         Sinkron third = cluster.node(ids.get(2));
-        report.chapter("A cache line goes E, M, S, I", """
+        report.chapter("A cache entry stays coherent on all nodes (MESI)", """
             Each node keeps copies of what it uses. M: written here, main memory is older. E: nobody else has it.
             S: others may have it too. I: no copy. At no time may one node have M or E while another has any copy.\
             """);
@@ -38,7 +38,7 @@ final class CacheTour {
 
         first.cache().put(Bytes.utf8(key), Bytes.utf8("hello"));
         Await.until(PATIENCE, () -> stateAt(ids.get(0)) == LineState.E);
-        row("n1 wrote; memory has it by now", LineState.E, LineState.I, LineState.I);
+        row("n1 wrote; the store has the value", LineState.E, LineState.I, LineState.I);
 
         first.cache().put(Bytes.utf8(key), Bytes.utf8("hello again"));
         row("n1 writes once more", LineState.M, LineState.I, LineState.I);

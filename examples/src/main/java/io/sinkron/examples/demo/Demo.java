@@ -61,7 +61,7 @@ public final class Demo implements AutoCloseable {
         try {
             return Files.createTempDirectory("sinkron-demo-");
         } catch (IOException e) {
-            throw new StartException("no temporary directory: " + e.getMessage(), e);
+            throw new StartException("cannot create a temporary directory: " + e.getMessage(), e);
         }
     }
 

@@ -86,7 +86,7 @@ final class FailoverTour {
                     "locks after " + Report.seconds(locks) + ", queues and cache after " + Report.seconds(all),
                     all.compareTo(Duration.ofSeconds(5)) < 0);
             report.check("another node leads", leader(node), !leader(node).equals(dead.value()));
-            report.check("the cached value is there", value, value.equals("42"));
+            report.check("the cached value has survived", value, value.equals("42"));
             var holders = Await.result(
                             node.locks().administration().statusAsync(held.name(), false, CallOptions.DEFAULT))
                     .holders();
@@ -94,16 +94,14 @@ final class FailoverTour {
                     && holders.get(0).owner().session().equals(session.id())
                     && holders.get(0).token() == held.fencingToken();
             report.check(
-                    "the lock that was held still is, with its token " + held.fencingToken(),
-                    "held: " + isHeld,
-                    isHeld);
+                    "the lock is still held, with the same token " + held.fencingToken(), "held: " + isHeld, isHeld);
             report.check(
-                    "a lock granted since has a greater token",
+                    "a lock granted after the crash has a greater token",
                     "token " + granted.fencingToken(),
                     granted.fencingToken() > held.fencingToken());
         }
         String owner = node.queues().status(queue).owner().value();
-        report.check("the queue that " + dead + " owned has a new owner", owner, !owner.equals(dead.value()));
+        report.check("another member serves the queue that " + dead + " served", owner, !owner.equals(dead.value()));
         Set<String> received = drain(node, queue);
         report.check(
                 "all " + acknowledged.size() + " acknowledged messages are there, the ones from before the crash too",
@@ -165,7 +163,7 @@ final class FailoverTour {
         String value =
                 node.cache().get(Bytes.utf8("ledger" + run)).map(Bytes::asUtf8).orElse("nothing");
         report.check(
-                "it serves again, and reads what was written before its death",
+                "the node is ready again, and reads what was written before it was killed",
                 value + ", after " + Report.seconds(took),
                 value.equals("42"));
     }

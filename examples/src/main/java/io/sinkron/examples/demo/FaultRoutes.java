@@ -78,7 +78,8 @@ final class FaultRoutes {
     }
 
     private static ProblemException conflict(String detail) {
-        return new ProblemException(Problem.of(409, "wrong-state", "The node is in another state", detail));
+        return new ProblemException(
+                Problem.of(409, "wrong-state", "The node's state does not allow this action", detail));
     }
 
     private void kill(NodeId id) {

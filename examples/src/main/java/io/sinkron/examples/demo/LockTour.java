@@ -48,7 +48,7 @@ final class LockTour {
         alices.close();
         LockHandle bobs = Await.result(waiting);
         report.check(
-                "when Alice gives it back Bob has it, with a greater fencing token",
+                "when Alice releases the lock, Bob gets it with a greater fencing token",
                 "token " + bobs.fencingToken(),
                 bobs.fencingToken() > alices.fencingToken());
         bobs.close();
@@ -61,7 +61,7 @@ final class LockTour {
                     .holders()
                     .size();
             report.check(
-                    "both hold 'catalogue' at once, in shared mode",
+                    "both hold 'catalogue' at the same time, in shared mode",
                     holders + " holders",
                     holders == 2 && aliceReads.isValid() && bobReads.isValid());
         }
@@ -70,8 +70,8 @@ final class LockTour {
     private void deadlock(LockSession alice, LockSession bob) {
         report.chapter(
                 "A deadlock is refused before it happens",
-                "Alice holds 'left' and waits for 'right'. Bob holds 'right' and asks for 'left': neither could ever"
-                        + " go on.");
+                "Alice holds 'left' and waits for 'right'. Bob holds 'right' and asks for 'left': both"
+                        + " would wait forever.");
         LockRequest left = LockRequest.exclusive("left" + run).maxWait(LONG);
         LockRequest right = LockRequest.exclusive("right" + run).maxWait(LONG);
         LockHandle alicesLeft = alice.lock(left.owner("Alice").label("Alice"));
@@ -86,10 +86,10 @@ final class LockTour {
                         .isEmpty());
         try {
             bob.lock(left.owner("Bob").label("Bob")).close();
-            report.check("Bob is refused with the cycle", "he got the lock", false);
+            report.check("Bob is refused, and the error shows the cycle", "he got the lock", false);
         } catch (DeadlockException e) {
             report.check(
-                    "Bob is refused with the cycle",
+                    "Bob is refused, and the error shows the cycle",
                     e.cycle().size() + " owners in it:",
                     e.cycle().size() == 2);
             report.say(drawn(e.cycle()));

@@ -41,8 +41,8 @@ final class QueueTour {
         String owner = sender.cluster().ring().owner(name).value();
         report.chapter(
                 "A queue, from any node to any node",
-                "Messages are sent through n1 and received through n3; the ring says that " + owner
-                        + " owns the queue.");
+                "Messages are sent through n1 and received through n3; the member that serves the queue is " + owner
+                        + ".");
         here.sendAll(List.of(Message.of("one"), Message.of("two"), Message.of("three")));
         List<Delivery<String>> received = there.receive(10, LONG);
         List<String> bodies = received.stream().map(Delivery::value).toList();
@@ -54,7 +54,9 @@ final class QueueTour {
         QueueStats left = here.stats();
         long count = left.ready() + left.delayed() + left.inFlight();
         report.check(
-                "acknowledged, they are gone", acked + " acknowledged, " + count + " left", acked == 3 && count == 0);
+                "acknowledged messages are removed from the queue",
+                acked + " acknowledged, " + count + " left",
+                acked == 3 && count == 0);
     }
 
     private void redelivery() {
@@ -70,7 +72,7 @@ final class QueueTour {
         Delivery<String> again = here.receive(1, LONG).get(0);
         Duration took = Duration.ofNanos(System.nanoTime() - began);
         report.check(
-                "then it comes again, as delivery 2",
+                "after the timeout, the message is delivered a second time",
                 "'" + again.value() + "' after " + Report.seconds(took) + ", delivery " + again.attempt(),
                 again.id().equals(lost.id()) && again.attempt() == 2);
         boolean lateCounts = lost.ack();
@@ -79,6 +81,7 @@ final class QueueTour {
                 lateCounts ? "it did" : "stale",
                 !lateCounts);
         boolean counts = again.ack();
-        report.check("the second consumer's does", counts ? "acknowledged" : "stale", counts);
+        report.check(
+                "the second consumer's acknowledgement removes the message", counts ? "acknowledged" : "stale", counts);
     }
 }

@@ -49,7 +49,7 @@ public final class Download implements ResponseStream {
                 long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(STALL_SECONDS);
                 while (!sink.send(piece)) {
                     if (System.nanoTime() - end > 0) {
-                        throw new IOException("the client has taken nothing for " + STALL_SECONDS + " s");
+                        throw new IOException("the HTTP client has read nothing for " + STALL_SECONDS + " s");
                     }
                     Thread.sleep(PAUSE_MILLIS);
                 }
@@ -59,7 +59,7 @@ public final class Download implements ResponseStream {
             Thread.currentThread().interrupt();
         } catch (IOException e) {
             if (!Thread.currentThread().isInterrupted()) {
-                LOG.warn("A download was broken off: {}", e.getMessage());
+                LOG.warn("An HTTP download was aborted: {}", e.getMessage());
             }
         } finally {
             close();

@@ -48,7 +48,7 @@ public record HttpLimits(
                 || bodyBytes < 1
                 || pipelined < 1
                 || connections < 1) {
-            throw new IllegalArgumentException("a limit must be positive");
+            throw new IllegalArgumentException("every HTTP limit must be positive");
         }
         for (Duration time : new Duration[] {headTime, bodyTime, idleTime, writeTime}) {
             if (time.isNegative() || time.isZero()) {

@@ -102,7 +102,8 @@ public final class Pending<T> {
         CompletableFuture<U> start(Supplier<Pending<U>> call) {
             synchronized (this) {
                 if (cancelled) {
-                    return CompletableFuture.failedFuture(new CancellationException("cancelled before it began"));
+                    return CompletableFuture.failedFuture(
+                            new CancellationException("the HTTP request was cancelled before it began"));
                 }
                 begun = call.get();
                 return begun.result;

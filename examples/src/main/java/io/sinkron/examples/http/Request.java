@@ -154,7 +154,7 @@ public final class Request {
         int size = value.getBytes(StandardCharsets.UTF_8).length;
         if (size < 1 || size > maxBytes) {
             throw ProblemException.badRequest(
-                    name, "'" + name + "' has " + size + " bytes, it must have 1 to " + maxBytes);
+                    name, "'" + name + "' has " + size + " bytes, but must have between 1 and " + maxBytes);
         }
         return value;
     }
@@ -172,7 +172,8 @@ public final class Request {
         String value = decoded(name, rawQuery.get(name).replace('+', plus));
         int size = value.getBytes(StandardCharsets.UTF_8).length;
         if (size > maxBytes) {
-            throw ProblemException.badRequest(name, "'" + name + "' has " + size + " bytes, it may have " + maxBytes);
+            throw ProblemException.badRequest(
+                    name, "'" + name + "' has " + size + " bytes, but may have at most " + maxBytes);
         }
         return Optional.of(value);
     }

@@ -48,11 +48,15 @@ final class RequestAssembler {
             return Optional.of(Problem.badRequest("Origin", "There is more than one Origin field"));
         }
         if (!isVersion11() && head.headers().contains(HttpHeaderNames.TRANSFER_ENCODING)) {
-            return Optional.of(Problem.badRequest("Transfer-Encoding", "HTTP/1.0 has no transfer encodings"));
+            return Optional.of(Problem.badRequest(
+                    "Transfer-Encoding", "An HTTP/1.0 request must not have a Transfer-Encoding header"));
         }
         if (expects() && !HttpUtil.is100ContinueExpected(head)) {
             return Optional.of(Problem.of(
-                    417, "expectation-failed", "The expectation cannot be met", "Only Expect: 100-continue is known"));
+                    417,
+                    "expectation-failed",
+                    "The expectation cannot be met",
+                    "Only Expect: 100-continue is supported"));
         }
         if (HttpUtil.getContentLength(head, 0L) > maxBodyBytes) {
             return Optional.of(Problem.tooLarge(maxBodyBytes));

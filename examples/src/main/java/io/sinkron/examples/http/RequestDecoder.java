@@ -26,7 +26,7 @@ final class RequestDecoder extends HttpRequestDecoder {
 
     @Override
     protected void handleTransferEncodingChunkedWithContentLength(HttpMessage message) {
-        throw new IllegalArgumentException("both Content-Length and Transfer-Encoding");
+        throw new IllegalArgumentException("a request must not have both Content-Length and Transfer-Encoding");
     }
 
     private record BoundedHeadersFactory(HttpLimits limits) implements HttpHeadersFactory {
@@ -60,7 +60,7 @@ final class RequestDecoder extends HttpRequestDecoder {
             fields++;
             int size = name.length() + SEPARATOR_BYTES + ((CharSequence) value).length();
             if (fields > limits.headers() || size > limits.headerBytes()) {
-                throw new TooLongHttpHeaderException("more than " + limits.headers()
+                throw new TooLongHttpHeaderException("the request has more than " + limits.headers()
                         + " header fields, or one of more than " + limits.headerBytes() + " bytes");
             }
             return super.add(name, value);

@@ -137,7 +137,7 @@ public final class JsonObject {
             return Map.of();
         }
         if (!(members.get(name) instanceof JsonReader.Members object)) {
-            throw wrongType(name, "an object of texts");
+            throw wrongType(name, "an object with string values");
         }
         if (object.byName().size() > maxEntries) {
             throw wrongType(name, "an object of at most " + maxEntries + " members");
@@ -194,7 +194,7 @@ public final class JsonObject {
 
     private static String checkedText(String path, Object value, int minBytes, int maxBytes) {
         if (!(value instanceof String text)) {
-            throw new JsonException(path, "'" + path + "' must be a text");
+            throw new JsonException(path, "'" + path + "' must be a string");
         }
         boolean surelyShort = text.length() <= maxBytes / 3;
         int size = surelyShort ? text.length() : text.getBytes(StandardCharsets.UTF_8).length;

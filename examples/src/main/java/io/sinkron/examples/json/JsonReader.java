@@ -90,7 +90,8 @@ public final class JsonReader {
         while (parser.nextToken() != JsonToken.END_OBJECT) {
             String name = wellFormed(parser.currentName(), parser);
             if (members.containsKey(name)) {
-                throw new JsonException(path(parser.getParsingContext()), "The member appears twice");
+                throw new JsonException(
+                        path(parser.getParsingContext()), "A field appears twice in the same JSON object");
             }
             parser.nextToken();
             members.put(name, value(parser));
@@ -119,7 +120,9 @@ public final class JsonReader {
             if (Character.isHighSurrogate(c) && i + 1 < text.length() && Character.isLowSurrogate(text.charAt(i + 1))) {
                 i++;
             } else if (Character.isSurrogate(c)) {
-                throw new JsonException(path(parser.getParsingContext()), "A text has half of a surrogate pair");
+                throw new JsonException(
+                        path(parser.getParsingContext()),
+                        "A JSON string is not valid Unicode: it has half of a surrogate pair");
             }
         }
         return text;

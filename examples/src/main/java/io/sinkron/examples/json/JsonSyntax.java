@@ -20,10 +20,10 @@ final class JsonSyntax {
             entry("^Unexpected character \\('['‘’“”]'", "strings and names need straight double quotes"),
             entry(
                     "^Unexpected character \\('}'.*start (field|property) name",
-                    "a comma stands before the closing brace"),
+                    "there is a comma before the closing brace"),
             entry(
                     "^Unexpected character \\('[]},]'.*expected a (valid )?value",
-                    "a value is missing, or a comma is too many"),
+                    "a value is missing, or there is an extra comma"),
             entry("start (field|property) name", "a name in double quotes is expected"),
             entry("expecting comma", "a comma is missing, or a quote inside a string is not written as \\\""),
             entry("expecting a colon", "a colon is missing after the name"),

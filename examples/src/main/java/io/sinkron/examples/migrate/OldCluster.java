@@ -144,9 +144,9 @@ record OldCluster(
                 .toList();
         int present = voters.size() - missing.size();
         if (!voters.isEmpty() && present < Configuration.majority(voters.size())) {
-            throw new MigrationException("the directories are those of " + present + " of " + voters.size()
-                    + " voters, and only a majority is sure to have all that was acknowledged: add those of "
-                    + missing + ". An emptied or repaired directory doesn't count");
+            throw new MigrationException("the given directories cover only " + present + " of " + voters.size()
+                    + " voters, and only a majority is sure to have all acknowledged data: add those of " + missing
+                    + ". An emptied or repaired directory doesn't count");
         }
     }
 

@@ -35,7 +35,10 @@ final class OpenFiles {
         long limit = system.getMaxFileDescriptorCount();
         int connections = httpConnections(wanted, limit, system.getOpenFileDescriptorCount());
         if (connections < wanted) {
-            LOG.info("At most {} HTTP connections, for the process may open {} files (ulimit -n)", connections, limit);
+            LOG.info(
+                    "Accepting at most {} HTTP connections, because the process may open only {} files (ulimit -n)",
+                    connections,
+                    limit);
         }
         return connections;
     }

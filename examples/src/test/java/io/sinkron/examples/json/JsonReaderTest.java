@@ -73,8 +73,8 @@ class JsonReaderTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
                     {"a":1       | the body ends
-                    {"a":1,}     | a comma stands before
-                    {"a":[1,]}   | a comma is too many
+                    {"a":1,}     | a comma before
+                    {"a":[1,]}   | an extra comma
                     {"a":True}   | a word needs double quotes
                     {"a":NaN}    | a word needs double quotes
                     {'a':1}      | straight double quotes

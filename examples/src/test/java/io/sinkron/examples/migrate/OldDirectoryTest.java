@@ -82,7 +82,7 @@ class OldDirectoryTest {
         migrate(jar, old.toString()).is(2, "is not of the form ID=DIR");
         migrate(jar, "n1=" + old, "n1=" + old).is(2, "appears twice");
         migrate(jar, "n1=" + old, "--redis=redis://127.0.0.1:1").is(2, "needs a --redis-prefix");
-        migrate(jar, "n1=" + old, "--external=redis").is(2, "allowed are none");
+        migrate(jar, "n1=" + old, "--external=redis").is(2, "must be none");
         migrate(jar, "n1=" + old, "--old-lock-limits=1,2").is(2, "has 2 numbers");
         assertFalse(Files.exists(temporary.resolve("new")));
     }

@@ -128,7 +128,7 @@ public final class InMemoryNetwork {
      */
     public void loseAtRandom(double probability, long seed) {
         if (!(probability >= 0 && probability <= 1)) {
-            throw new IllegalArgumentException("probability is " + probability + ", allowed are 0 to 1");
+            throw new IllegalArgumentException("probability is " + probability + ", but must be between 0 and 1");
         }
         loss = new Loss(probability, new SplittableRandom(seed));
     }

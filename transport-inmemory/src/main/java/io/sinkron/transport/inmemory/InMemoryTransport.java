@@ -242,7 +242,8 @@ public final class InMemoryTransport implements Transport {
         }
         if (!isOfCluster || !mine.codec().versions().has(envelope.version())) {
             LOG.warn(
-                    "Node {} refuses node {} of cluster '{}', id {}, with messages of versions {}; known here are {}",
+                    "Node {} refuses node {} of cluster '{}', id {}, with protocol versions {}: the cluster"
+                            + " must be the same, and this node supports the versions {}",
                     self,
                     envelope.from(),
                     envelope.cluster(),

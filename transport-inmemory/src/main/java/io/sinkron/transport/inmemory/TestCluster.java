@@ -48,7 +48,8 @@ public final class TestCluster implements AutoCloseable {
 
     private TestCluster(int nodes) {
         if (nodes < 1 || nodes > Configuration.MAX_VOTERS) {
-            throw new IllegalArgumentException("nodes is " + nodes + ", allowed are 1 to " + Configuration.MAX_VOTERS);
+            throw new IllegalArgumentException(
+                    "nodes is " + nodes + ", but must be between 1 and " + Configuration.MAX_VOTERS);
         }
         names = IntStream.rangeClosed(1, nodes).mapToObj(i -> "n" + i).toList();
         names.forEach(name -> disks.put(name, new SimulatedDisk(name)));
@@ -99,7 +100,7 @@ public final class TestCluster implements AutoCloseable {
                             .electionTimeout(ELECTION_TIMEOUT)
                             .start());
         } catch (IOException e) {
-            throw new UncheckedIOException("node " + name + " doesn't start", e);
+            throw new UncheckedIOException("node " + name + " failed to start", e);
         }
     }
 

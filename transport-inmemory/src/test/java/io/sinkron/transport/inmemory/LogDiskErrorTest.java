@@ -243,7 +243,7 @@ class LogDiskErrorTest {
         IllegalArgumentException refused = assertThrows(
                 IllegalArgumentException.class,
                 () -> store.append(new LogBatch(Optional.empty(), 0, List.of(entry(2, 1), tooLong))));
-        assertTrue(refused.getMessage().contains("allowed are 0 to 16777216"), refused.getMessage());
+        assertTrue(refused.getMessage().contains("between 0 and 16777216"), refused.getMessage());
         store.sync();
         store.close();
         assertEquals(List.of(longest), recovered());

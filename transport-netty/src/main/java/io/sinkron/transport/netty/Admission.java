@@ -81,7 +81,7 @@ final class Admission {
             return refused("this node belongs to another cluster than '" + hello.cluster() + "'");
         }
         if (!hello.to().equals(context.self())) {
-            return refused("this node is not " + hello.to());
+            return refused("the node at this address is not " + hello.to() + "; check the members' addresses");
         }
         if (hello.from().equals(context.self()) || hello.clusterId() == 0 && !known.test(hello.from())) {
             return refused("this node knows no other node " + hello.from()
@@ -144,8 +144,8 @@ final class Admission {
                     + TimeUnit.NANOSECONDS.toSeconds(REPLACED_AFTER_NANOS) + " s"));
         }
         if (guest.incarnation > hello.incarnation()) {
-            String why = "incarnation " + hello.incarnation() + " of " + hello.from()
-                    + " is over, the latest one seen is " + guest.incarnation;
+            String why = "node " + hello.from() + " has restarted as incarnation " + guest.incarnation
+                    + ", so its earlier incarnation " + hello.incarnation() + " is over";
             return Optional.of(new Verdict(Optional.of(why), null, guest.incarnation, false));
         }
         return Optional.empty();

@@ -65,13 +65,16 @@ final class Backlog {
         held.bytes += bytes;
         totalBytes += bytes;
         if (held.bytes > maxBytes) {
-            drop(holder, "the other end is too slow: " + held.bytes + " bytes wait, allowed are " + maxBytes);
+            drop(
+                    holder,
+                    "the other end is too slow: " + held.bytes + " bytes are waiting to be sent, and the limit is "
+                            + maxBytes);
         }
         while (totalBytes > 2 * maxBytes) {
             drop(
                     slowest(),
-                    "the other end is the slowest of all connections, for which " + totalBytes
-                            + " bytes wait, allowed are " + 2 * maxBytes);
+                    "the other end is the slowest of all connections, which together have " + totalBytes
+                            + " bytes waiting to be sent; the limit is " + 2 * maxBytes);
         }
         return holders.containsKey(holder);
     }

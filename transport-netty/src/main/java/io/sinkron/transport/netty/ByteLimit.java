@@ -22,7 +22,7 @@ final class ByteLimit extends ChannelInboundHandlerAdapter {
         receivedBytes += bytes.readableBytes();
         if (receivedBytes > MAX_BYTES) {
             bytes.release();
-            throw new BadFrameException("a handshake of more than " + MAX_BYTES + " bytes");
+            throw new BadFrameException("protocol error: received a handshake of more than " + MAX_BYTES + " bytes");
         }
         ctx.fireChannelRead(bytes);
     }

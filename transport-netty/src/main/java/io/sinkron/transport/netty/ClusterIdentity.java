@@ -84,7 +84,7 @@ final class ClusterIdentity {
         Set<Long> ids = new HashSet<>(named.values());
         ids.remove(0L);
         if (ids.size() == 1 && named.keySet().containsAll(configured)) {
-            join(ids.iterator().next(), "the nodes that it was configured with name it: " + shown());
+            join(ids.iterator().next(), "its configured peers belong to that cluster: " + shown());
         }
     }
 
@@ -113,7 +113,7 @@ final class ClusterIdentity {
                 || isJoining && !hasAnswer && named.keySet().containsAll(configured);
         // planted: transport-04
         if (id != 0 && expected == 0 && hasNobodyToAsk) {
-            join(id, "node " + node + " was the first to speak to it");
+            join(id, "node " + node + " of that cluster was the first to contact it");
         }
         if (id == 0 || id == expected) {
             return Answer.FITS;

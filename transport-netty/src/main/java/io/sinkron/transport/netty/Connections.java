@@ -56,7 +56,7 @@ final class Connections {
             }
             return true;
         } catch (RuntimeException e) {
-            sockets.log().error("the listener of connections failed", e);
+            sockets.log().error("internal error while handling an event of a client connection", e);
             return false;
         }
     }

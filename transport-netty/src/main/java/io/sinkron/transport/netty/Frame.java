@@ -56,7 +56,7 @@ record Frame(byte[] content) {
     ByteBuffer message() throws BadFrameException {
         ByteBuffer body = body();
         if (!body.hasRemaining() || body.get() != GROUP) {
-            throw new BadFrameException("a message of another group than " + GROUP);
+            throw new BadFrameException("protocol error: received a message for a Raft group other than " + GROUP);
         }
         return body;
     }

@@ -78,8 +78,8 @@ final class FrameDecoder extends ByteToMessageDecoder {
         }
         // planted: transport-01
         if (length < Frame.MIN_LENGTH || length > limit) {
-            throw broken("a frame's length is " + Integer.toUnsignedString(length) + ", allowed are " + Frame.MIN_LENGTH
-                    + " to " + limit);
+            throw broken("a frame's length is " + Integer.toUnsignedString(length) + ", but must be between "
+                    + Frame.MIN_LENGTH + " and " + limit);
         }
     }
 

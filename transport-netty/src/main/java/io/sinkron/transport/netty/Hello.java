@@ -107,7 +107,8 @@ record Hello(
     private static InetSocketAddress readAddress(WireReader in) throws MalformedMessageException {
         String host = in.text();
         if (host.length() > MAX_HOST_LENGTH) {
-            throw in.malformed("a host's name has " + host.length() + " characters, allowed are " + MAX_HOST_LENGTH);
+            throw in.malformed("a host's name has " + host.length() + " characters, but at most " + MAX_HOST_LENGTH
+                    + " are allowed");
         }
         return InetSocketAddress.createUnresolved(host, (int) in.varint("port", 0, MAX_PORT));
     }
@@ -186,8 +187,8 @@ record Hello(
 
     private static void compare(String what, VersionRange theirs, VersionRange ours) throws BadFrameException {
         if (theirs.common(ours).isEmpty()) {
-            throw new BadFrameException("offered are " + what + " of version " + theirs + ", accepted are " + ours
-                    + ": no release in between may be left out of an update");
+            throw new BadFrameException("the releases are incompatible: " + what + " of version " + theirs
+                    + " were offered, but only " + ours + " are accepted. Don't skip a release when you upgrade");
         }
     }
 }

@@ -111,7 +111,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Frame> {
         } else if (frame.kind() == Frame.HELLO) {
             joined(ctx, frame);
         } else {
-            bad(ctx, "a frame of kind " + frame.kind() + " from an admitted peer");
+            bad(ctx, "protocol error: received a frame of kind " + frame.kind() + " from an admitted peer");
         }
     }
 
@@ -149,7 +149,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Frame> {
         Hello hello;
         try {
             if (hasIntroducedItself || frame.kind() != Frame.HELLO) {
-                bad(ctx, "a frame of kind " + frame.kind() + " before the handshake");
+                bad(ctx, "protocol error: received a frame of kind " + frame.kind() + " before the handshake");
                 return;
             }
             hello = Hello.decode(frame, wiring.context().codec().versions());
@@ -227,7 +227,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Frame> {
             return;
         }
         if (peer.clusterId() != 0 || hello.clusterId() == 0 || !hello.equals(peer.in(hello.clusterId()))) {
-            bad(ctx, "a second handshake that changes more than the cluster");
+            bad(ctx, "protocol error: a second handshake contradicts the first");
         } else if (wiring.identity().judge(hello.from(), hello.clusterId()) == ClusterIdentity.Answer.FOREIGN) {
             refuse(ctx, wiring.identity().refusal(hello.from(), hello.clusterId()));
         } else {
@@ -251,7 +251,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Frame> {
         try {
             wiring.context().receiver().receivedMore(peer.from(), peer.incarnation(), message);
         } catch (RuntimeException e) {
-            wiring.log().error("the receiver failed on a message of " + peer.from(), e);
+            wiring.log().error("internal error while handling a message from node " + peer.from(), e);
         }
     }
 
@@ -261,7 +261,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Frame> {
             answeredAtNanos = heardAtNanos;
             ctx.write(Frame.control(ctx.alloc(), Frame.PONG, new byte[0]));
         } else {
-            bad(ctx, "signs of life are asked for but not read");
+            bad(ctx, "the other end sends heartbeats, but does not read the replies");
         }
     }
 

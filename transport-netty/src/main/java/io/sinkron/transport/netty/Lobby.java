@@ -134,7 +134,8 @@ final class Lobby {
         protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) throws BadFrameException {
             if (isSorted && in.readableBytes() > MAX_FIRST_BYTES) {
                 in.skipBytes(in.readableBytes());
-                throw new BadFrameException("more than " + MAX_FIRST_BYTES + " bytes before the handshake's answer");
+                throw new BadFrameException("protocol error: received more than " + MAX_FIRST_BYTES
+                        + " bytes before the handshake's answer");
             }
             if (isSorted || !channel.isActive() || in.readableBytes() <= Frame.LENGTH_BYTES) {
                 return;

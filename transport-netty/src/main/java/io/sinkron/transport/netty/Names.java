@@ -95,7 +95,8 @@ final class Names {
         } catch (LinkageError unfit) {
             if (HAS_WARNED.compareAndSet(false, true)) {
                 LOG.warn(
-                        "Only the JVM looks host names up, so a changed address is found late: {}",
+                        "Cannot query DNS directly, so the JVM's DNS cache is used, and a member's new address"
+                                + " may be noticed late: {}",
                         QuietLog.describe(unfit));
             }
             return List.of();

@@ -284,7 +284,7 @@ public record NettyTransportOptions(
 
     private static void range(String name, long value, long min, long max) {
         if (value < min || value > max) {
-            throw new IllegalArgumentException(name + " is " + value + ", allowed are " + min + " to " + max);
+            throw new IllegalArgumentException(name + " is " + value + ", but must be between " + min + " and " + max);
         }
     }
 }

@@ -69,7 +69,7 @@ final class TcpConnection implements Connection, Backlog.Holder {
         long allowed = Frame.maxMessageBytes(shared.sockets().options().maxFrameBytes());
         if (bytes.length > allowed) {
             shared.backlog().close(this);
-            drop("a message has " + bytes.length + " bytes, allowed are " + allowed);
+            drop("a message has " + bytes.length + " bytes, but at most " + allowed + " are allowed");
         } else if (shared.backlog().add(this, Multiplexer.QUEUED_BYTES + bytes.length)) {
             batch.add(new Outgoing(ClientStream.of(message), bytes));
         }
@@ -298,7 +298,8 @@ final class TcpConnection implements Connection, Backlog.Holder {
                     progressed();
                 }
             } else {
-                throw new BadFrameException("a frame of kind " + frame.kind() + " after the handshake");
+                throw new BadFrameException(
+                        "protocol error: received a frame of kind " + frame.kind() + " after the handshake");
             }
         }
 

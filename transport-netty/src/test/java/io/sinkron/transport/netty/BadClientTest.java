@@ -65,7 +65,7 @@ class BadClientTest {
                 client.assertTalks(member, healthy, 10);
             }
             String reason = member.clients.reason(connection);
-            assertTrue(reason.contains("too slow") && reason.endsWith("allowed are " + BOUND_BYTES), reason);
+            assertTrue(reason.contains("too slow") && reason.endsWith("the limit is " + BOUND_BYTES), reason);
             assertTrue(deaf.isClosed());
         }
     }

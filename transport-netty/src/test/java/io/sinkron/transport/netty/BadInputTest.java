@@ -167,12 +167,14 @@ class BadInputTest {
         assertRefused("is not n9", RawPeer.hello("cluster", "n3", 1, "n9"));
         assertRefused("knows no other node n9", RawPeer.hello("cluster", "n9", 1, "n1"));
         assertRefused("knows no other node n1", RawPeer.hello("cluster", "n1", 1, "n1"));
-        assertRefused("frames of version 1, accepted are 5", RawPeer.helloOfVersion1("cluster", "n3", 1, "n1"));
-        assertRefused("frames of version 6, accepted are 5", RawPeer.hello(6, 1, "cluster", "n3", 1, "n1"));
+        assertRefused(
+                "frames of version 1 were offered, but only 5", RawPeer.helloOfVersion1("cluster", "n3", 1, "n1"));
+        assertRefused("frames of version 6 were offered, but only 5", RawPeer.hello(6, 1, "cluster", "n3", 1, "n1"));
         assertRefused("malformed", RawPeer.hello(RawPeer.FRAMING, 1, "cluster", "n3", 1, "n1", 0));
         assertRefused("malformed", RawPeer.hello(RawPeer.FRAMING, 1, "cluster", "n3", 1, "n1", 4));
         assertRefused(
-                "messages of version 77, accepted are 1", RawPeer.hello(RawPeer.FRAMING, 77, "cluster", "n3", 1, "n1"));
+                "messages of version 77 were offered, but only 1",
+                RawPeer.hello(RawPeer.FRAMING, 77, "cluster", "n3", 1, "n1"));
         assertRefused("malformed", RawPeer.hello("cluster", "no id!", 1, "n1"));
         assertRefused("malformed", RawPeer.hello("cluster", "n3", 0, "n1"));
         assertRefused("malformed", concat(RawPeer.hello("cluster", "n3", 1, "n1"), new byte[1]));
@@ -214,7 +216,7 @@ class BadInputTest {
             six.send(RawPeer.message(Note.of(4, 3)));
             assertEquals(Note.of(4, 3), node.next());
         }
-        while (!refusal("n3", 5).contains("incarnation 5 of n3 is over")) {
+        while (!refusal("n3", 5).contains("earlier incarnation 5 is over")) {
             Thread.onSpinWait();
         }
     }

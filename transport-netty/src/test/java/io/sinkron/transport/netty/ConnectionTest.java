@@ -94,7 +94,7 @@ class ConnectionTest {
         try (Client tooNew = new Client(Client.patient(), ends -> ends.context("cluster", new VersionRange(3, 4)));
                 Client foreign = new Client(Client.patient(), ends -> ends.context("other", new VersionRange(1, 2)));
                 Node withoutClients = Node.withoutClients("n2", Client.patient())) {
-            tooNew.assertFails(member.address(), "messages of version 3 to 4, accepted are 1 to 2");
+            tooNew.assertFails(member.address(), "messages of version 3 to 4 were offered, but only 1 to 2");
             foreign.assertFails(member.address(), "another cluster than 'other'");
             client.assertFails(withoutClients.address(), "serves no clients");
             assertEquals(2, member.transport.stats().refused());
@@ -181,7 +181,8 @@ class ConnectionTest {
             small.assertTalks(member, pair, largest);
             pair.atClient().send(Note.of(1, largest + 1));
             Client.send(pair.atClient(), Note.of(2, 1));
-            assertEquals("a message has 65531 bytes, allowed are 65530", small.ends.reason(pair.atClient()));
+            assertEquals(
+                    "a message has 65531 bytes, but at most 65530 are allowed", small.ends.reason(pair.atClient()));
             member.clients.reason(pair.atMember());
             assertEquals(0, member.clients.notes(pair.atMember()), "no message passes one that was lost");
         }

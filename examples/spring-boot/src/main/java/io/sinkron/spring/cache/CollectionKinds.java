@@ -185,7 +185,7 @@ final class CollectionKinds {
         } else if (decoded instanceof Map<?, ?> map) {
             Assert.isTrue(
                     map instanceof LinkedHashMap || map instanceof SortedMap,
-                    "a map without a fixed order has collections that JSON changes");
+                    "an unordered map contains collections whose types would change in JSON");
             ((Map<Object, @Nullable Object>) map).replaceAll((key, old) -> next.next());
         } else if (decoded instanceof Optional) {
             return Optional.ofNullable(next.next());

@@ -99,7 +99,7 @@ final class PlainData {
         }
         require(depth < MAX_DEPTH, value, "is nested more than " + MAX_DEPTH + " levels deep");
         if (value instanceof Collection || value instanceof Map) {
-            require(CollectionKinds.isKnown(type), value, "is a view, a lazy collection or a collection of its own");
+            require(CollectionKinds.isKnown(type), value, "is a view, a lazy collection or a custom collection");
             require(!(value instanceof SortedSet<?> set) || set.comparator() == null, value, "has a comparator");
             require(!(value instanceof SortedMap<?, ?> map) || map.comparator() == null, value, "has a comparator");
         } else if (!type.isArray() && !(value instanceof Optional) && !isDate(value)) {

@@ -369,7 +369,8 @@ final class Caller {
                     && String.valueOf(failure).contains("none of its entries can be evicted yet");
             boolean isDisturbed = failure instanceof SinkronException refused
                     && !isAtLimit
-                    && !(mayLoseItsMember() && refused.getMessage().contains("the retry was refused for lack of room"))
+                    && !(mayLoseItsMember()
+                            && refused.getMessage().contains("the retry was refused because of overload"))
                     && ((refused.refusal() instanceof Refusal.Unavailable && !mayBeRefused)
                             || refused.refusal() instanceof Refusal.OutcomeUnknown);
             run.check(mayLoseItsMember() ? Promise.CLIENT_CALLS : Promise.STOP_DISTURBS_NO_CALL, !isDisturbed, detail);

@@ -148,7 +148,8 @@ class FindingPromisesTest {
         three = SimulatedNodes.starting(
                 options -> options.self().value().equals("n3") ? withFounders(options, "n2", "n3") : options);
         three.pass(Duration.ofSeconds(1));
-        assertTrue(awaitMessage(1, FindingCode.FOUNDERS_DIFFER).startsWith("[n3] were started with other members"));
+        assertTrue(awaitMessage(1, FindingCode.FOUNDERS_DIFFER)
+                .startsWith("the nodes [n3] were started with a different member list"));
 
         SimulatedNode odd = three.machine(2);
         odd.crash(true);

@@ -9,6 +9,7 @@ import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
+import io.sinkron.Refusal;
 import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
 import io.sinkron.SinkronException;
@@ -373,8 +374,10 @@ class HealthPromisesTest {
                 SinkronException failed = assertThrows(
                         SinkronException.class, () -> three.run(node, () -> call.accept(three.node(node))), name);
                 String cause = node == client ? "[no-member]" : "[no-leader] no leader is known; these voters";
-                String begin = failed.refusal().detail() + ". This node finds: " + cause;
-                assertTrue(failed.getMessage().startsWith(begin), name + ": " + failed.getMessage());
+                String outcome = failed.effect() == Refusal.Effect.UNKNOWN ? "may have taken effect" : "had no effect";
+                assertTrue(
+                        failed.getMessage().contains(outcome + ". This node finds: " + cause),
+                        name + ": " + failed.getMessage());
             });
         }
     }
@@ -395,7 +398,7 @@ class HealthPromisesTest {
         SinkronException ofLock = assertThrows(
                 UnavailableException.class,
                 () -> three.run(owner, () -> locks(owner).lock("a", WAIT)));
-        assertEquals(ofLock.refusal().detail(), ofLock.getMessage());
+        assertEquals(ofLock.refusal().detail() + ". The request for lock 'a' had no effect", ofLock.getMessage());
     }
 
     @Test

@@ -161,7 +161,8 @@ class CacheCallsTest {
                         () -> cache.put("k", ""))
                 .forEach(call -> assertThrows(CacheClosedException.class, call));
         node.sinkron.cache("c", Codec.utf8(), Codec.longs()).put("k", 1L);
-        assertRefusal("cache-mismatch", "is used with", assertThrows(CacheMismatchException.class, this::open));
+        assertRefusal(
+                "cache-mismatch", "is already in use with", assertThrows(CacheMismatchException.class, this::open));
     }
 
     @Test
@@ -426,7 +427,7 @@ class CacheCallsTest {
         node.answer(Update.class, UNAVAILABLE);
         assertRefusal(
                 "outcome-unknown",
-                "The store has the write",
+                "The cache's writer has stored the value",
                 assertThrows(IndeterminateException.class, () -> cache.put("k", "v")));
         assertEquals(List.of("k=v"), stored);
     }
@@ -595,7 +596,7 @@ class CacheCallsTest {
         }
         cache.compute("k", (key, old) -> "quick");
         assertEquals(4, cache.statistics().slowComputes());
-        assertEquals(3, node.warnings("longer than its key is kept"));
+        assertEquals(3, node.warnings("its key is locked for only"));
     }
 
     @Test
@@ -736,7 +737,7 @@ class CacheCallsTest {
 
         assertEquals(Thread.currentThread().getName(), loadedBy);
         assertEquals(Set.of(Thread.currentThread()), threads);
-        assertEquals(1, node.warnings("does not decode"));
+        assertEquals(1, node.warnings("cannot be decoded"));
     }
 
     @Test

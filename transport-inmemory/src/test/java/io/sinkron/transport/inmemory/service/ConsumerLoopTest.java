@@ -421,7 +421,7 @@ class ConsumerLoopTest {
         node.pass(55_000);
         assertGaps(node.times(Ack.class).subList(0, 3), 100, 100);
         assertEquals(54_050.0, (double) last(Ack.class), 100);
-        assertEquals(1, node.warnings("did not take the result"));
+        assertEquals(1, node.warnings("did not record the result"));
     }
 
     @Test
@@ -436,7 +436,7 @@ class ConsumerLoopTest {
         send(1);
         node.pass(1_000);
         assertEquals(3, node.calls(Ack.class).size());
-        assertEquals(1, node.warnings("did not take the result"));
+        assertEquals(1, node.warnings("did not record the result"));
     }
 
     @Test
@@ -539,7 +539,7 @@ class ConsumerLoopTest {
         });
         node.until(() -> begun.size() == 2);
 
-        assertEquals(1, node.warnings("the delivery fails"));
+        assertEquals(1, node.warnings("the delivery counts as failed"));
         assertAbout(0, node.millisOf(consumer::close));
     }
 

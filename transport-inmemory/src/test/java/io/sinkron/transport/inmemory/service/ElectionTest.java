@@ -51,7 +51,7 @@ class ElectionTest {
         node.pass(5_000);
         assertGaps(terms, 1_000, 0, 1_000, 0);
         assertEquals(1, node.warnings("The leader task of 'e' failed"));
-        assertEquals(1, node.warnings("tries again: Unavailable: by the test"));
+        assertEquals(1, node.warnings("retries: Unavailable: by the test"));
     }
 
     @Test
@@ -82,7 +82,7 @@ class ElectionTest {
         LeaderElection election = session.elect("e", this::lead);
         node.pass(3_000);
         assertFalse(election.isLeader());
-        assertEquals(0, node.warnings("candidate"));
+        assertEquals(0, node.warnings("leader election"));
     }
 
     @Test

@@ -499,7 +499,7 @@ class ConsumersTest {
             assertEquals(List.of("job"), begun);
             assertEquals(
                     result.equals("ack") || result.equals("reject") ? 1 : 0,
-                    logged("could not settle").size());
+                    logged("could not acknowledge, retry or reject").size());
         });
     }
 
@@ -508,7 +508,7 @@ class ConsumersTest {
         play(() -> {
             jobs().send("job");
             jobs().subscribe(job -> node(0).queues().purge(JOBS));
-            await(2_000, () -> !logged("did not take the result").isEmpty());
+            await(2_000, () -> !logged("did not record the result").isEmpty());
         });
     }
 

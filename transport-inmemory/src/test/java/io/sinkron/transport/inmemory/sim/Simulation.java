@@ -95,7 +95,7 @@ public final class Simulation {
         /** How many nodes, 1 to 7. Default 3. */
         public Builder nodes(int count) {
             if (count < 1 || count > MAX_NODES) {
-                throw new IllegalArgumentException("nodes is " + count + ", allowed are 1 to " + MAX_NODES);
+                throw new IllegalArgumentException("nodes is " + count + ", but must be between 1 and " + MAX_NODES);
             }
             nodes = count;
             return this;
