@@ -62,10 +62,13 @@ class CommandStartTest {
             started.removeAll(before);
             assertFalse(started.isEmpty());
             HttpClients.stopAll();
-            for (Thread thread : started) {
-                thread.join();
+            try {
+                for (Thread thread : started) {
+                    thread.join();
+                }
+            } finally {
+                Reference.reachabilityFence(client);
             }
-            Reference.reachabilityFence(client);
         }
     }
 }
