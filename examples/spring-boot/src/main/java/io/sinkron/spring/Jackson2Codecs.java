@@ -7,11 +7,15 @@ import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.KeyDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.MapperConfig;
+import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
 import com.fasterxml.jackson.databind.jsontype.PolymorphicTypeValidator;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.sinkron.Codec;
+import io.sinkron.spring.cache.JacksonCodec;
 import java.io.IOException;
 import java.lang.reflect.Type;
+import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.beans.factory.BeanFactory;
 
@@ -39,7 +43,17 @@ final class Jackson2Codecs implements Codecs {
     @Override
     public <T> Codec<T> json(Type type) {
         JavaType javaType = mapper.constructType(type);
-        return Codec.of("json", mapper.writerFor(javaType)::writeValueAsBytes, mapper.readerFor(javaType)::readValue);
+        return new JacksonCodec<>(
+                mapper.writerFor(javaType)::writeValueAsBytes,
+                mapper.readerFor(javaType)::readValue,
+                () -> decoders(javaType));
+    }
+
+    private List<?> decoders(JavaType type) throws IOException {
+        var config = mapper.getDeserializationConfig();
+        var context = ((DefaultDeserializationContext) mapper.getDeserializationContext()).createDummyInstance(config);
+        return Arrays.asList(
+                context.findRootValueDeserializer(type), config.getDateFormat(), config.getProblemHandlers());
     }
 
     private static final class NoSubtypesByClassName extends PolymorphicTypeValidator.Base {

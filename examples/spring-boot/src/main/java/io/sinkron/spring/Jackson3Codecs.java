@@ -1,7 +1,10 @@
 package io.sinkron.spring;
 
 import io.sinkron.Codec;
+import io.sinkron.spring.cache.JacksonCodec;
 import java.lang.reflect.Type;
+import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.beans.factory.BeanFactory;
 import tools.jackson.core.JsonParser;
@@ -39,7 +42,17 @@ final class Jackson3Codecs implements Codecs {
     @Override
     public <T> Codec<T> json(Type type) {
         JavaType javaType = mapper.constructType(type);
-        return Codec.of("json", mapper.writerFor(javaType)::writeValueAsBytes, mapper.readerFor(javaType)::readValue);
+        return new JacksonCodec<>(
+                mapper.writerFor(javaType)::writeValueAsBytes,
+                mapper.readerFor(javaType)::readValue,
+                () -> decoders(javaType));
+    }
+
+    private List<?> decoders(JavaType type) {
+        var config = mapper.deserializationConfig();
+        var context = mapper._deserializationContext();
+        return Arrays.asList(
+                context.findRootValueDeserializer(type), config.getDateFormat(), config.getProblemHandlers());
     }
 
     private static final class NoSubtypesByClassName extends PolymorphicTypeValidator.Base {

@@ -50,6 +50,8 @@ class SharedValuesTest {
     }
 
     static class Brand {
+        public String name = "tea";
+
         @JsonBackReference
         public Category category;
     }

@@ -47,10 +47,10 @@ open class Shelf {
 /** Checks all three services at each start, and prints one line about it. DevTools starts it again in the same JVM. */
 @EnableAutoConfiguration
 @EnableCaching
-@Import(Shelf::class)
+@Import(Shelf::class, Cellar::class)
 open class Teahouse {
     @Bean
-    open fun checks(shelf: Shelf, node: Sinkron, sender: QueueSender) = ApplicationRunner {
+    open fun checks(shelf: Shelf, cellar: Cellar, node: Sinkron, sender: QueueSender) = ApplicationRunner {
         val start = Integer.getInteger("teahouse.starts", 0) + 1
         System.setProperty("teahouse.starts", start.toString())
         val result = runCatching {
@@ -60,6 +60,7 @@ open class Teahouse {
             check(shelf.weigh(Blend("white")) == "blend/white")
             sender.send("deliveries", Blend("black-$start", 1_000))
             check(shelf.delivered.poll(60, TimeUnit.SECONDS) == Blend("black-$start", 1_000))
+            checkCopies(cellar)
             checkCancellations(node)
         }
         result.exceptionOrNull()?.printStackTrace()

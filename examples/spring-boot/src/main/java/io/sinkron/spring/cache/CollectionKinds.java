@@ -127,10 +127,19 @@ final class CollectionKinds {
 
     private static void collect(@Nullable Object value, List<Integer> kinds) {
         if (value instanceof Collection || value instanceof Map) {
-            int kind = KINDS.getOrDefault(value.getClass(), AS_DECODED);
-            kinds.add(kind == STREAMED_LIST && !permitsNull((List<?>) value) ? NULL_FREE_LIST : kind);
+            kinds.add(kindOf(value));
         }
         children(value).forEach(child -> collect(child, kinds));
+    }
+
+    private static int kindOf(Object collection) {
+        int kind = KINDS.getOrDefault(collection.getClass(), AS_DECODED);
+        return kind == STREAMED_LIST && !permitsNull((List<?>) collection) ? NULL_FREE_LIST : kind;
+    }
+
+    /** Returns the function that gives a new collection or map the kind of this one. */
+    static Function<Object, Object> makerOf(Object collection) {
+        return MAKERS.get(kindOf(collection));
     }
 
     private static boolean permitsNull(List<?> list) {

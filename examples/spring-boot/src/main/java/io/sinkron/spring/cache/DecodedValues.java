@@ -8,39 +8,35 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
+import org.springframework.cache.support.SimpleValueWrapper;
 
 /**
- * Spares the hits of one cache from decoding a value again that nobody can change. A kept value is used only while its
- * entry has the same bytes, so it is never older than the entry.
- *
- * <p>It has the bounds of the cache's copies, with each value counted at the size of its JSON. The oldest values leave
- * first. Thread-safe, and a hit takes no lock.
+ * Spares hits from decoding a value again. A kept value is used only while its entry has the same bytes, so it is never
+ * older than the entry. The oldest values leave first. Thread-safe, and a hit takes no lock.
  */
 @NullMarked
 final class DecodedValues {
     private final int maxEntries;
     private final long maxBytes;
-    private final Map<String, Decoded> values = new ConcurrentHashMap<>();
-    private final Set<String> oldestFirst = new LinkedHashSet<>();
-    private long bytes;
+    private final Map<Object, Decoded> values = new ConcurrentHashMap<>();
+    private final Set<Object> oldestFirst = new LinkedHashSet<>();
+    private volatile long bytes;
 
-    private static final class Decoded implements Cache.ValueWrapper {
+    private static final class Decoded {
         private final Type type;
-        private final Object value;
+        private final Supplier<?> hits;
+        private final long bytes;
         private volatile Bytes stored;
 
-        Decoded(Bytes stored, Type type, Object value) {
+        Decoded(Bytes stored, Type type, Supplier<?> hits, long bytes) {
             this.stored = stored;
             this.type = type;
-            this.value = value;
-        }
-
-        @Override
-        public Object get() {
-            return value instanceof ArrayList<?> list ? new ArrayList<>(list) : value;
+            this.hits = hits;
+            this.bytes = bytes;
         }
     }
 
@@ -51,7 +47,7 @@ final class DecodedValues {
 
     /** Returns the value that these bytes have given as this type, or null if it isn't kept. */
     @SuppressWarnings("ReferenceEquality") // a copy returns the same object until its entry changes
-    Cache.@Nullable ValueWrapper find(String key, Bytes stored, @Nullable Type type) {
+    Cache.@Nullable ValueWrapper find(Object key, Bytes stored, @Nullable Type type) {
         Decoded decoded = values.get(key);
         if (decoded == null || !decoded.type.equals(type)) {
             return null;
@@ -62,39 +58,47 @@ final class DecodedValues {
             }
             decoded.stored = stored;
         }
-        return decoded;
+        return new SimpleValueWrapper(decoded.hits.get());
     }
 
     /**
      * Keeps a value if it is immutable throughout. An {@code ArrayList} of such values is kept too, and each hit gets a
-     * list of its own with the same elements.
+     * list of its own with the same elements. The value counts at the size of its JSON.
+     *
+     * @return whether the value is of such a kind
      */
-    void offer(String key, Bytes stored, Type type, Object value) {
-        if (value.getClass() == ArrayList.class) {
-            List<?> list = (List<?>) value;
-            if (list.stream().allMatch(PlainData::isImmutable)) {
-                keep(key, new Decoded(stored, type, new ArrayList<>(list)));
-            }
+    boolean offer(String key, Bytes stored, Type type, Object value) {
+        if (value.getClass() == ArrayList.class && ((List<?>) value).stream().allMatch(PlainData::isImmutable)) {
+            List<?> elements = new ArrayList<>((List<?>) value);
+            keep(key, stored, type, () -> new ArrayList<>(elements), stored.size());
         } else if (PlainData.isImmutable(value)) {
-            keep(key, new Decoded(stored, type, value));
+            keep(key, stored, type, () -> value, stored.size());
+        } else {
+            return false;
         }
+        return true;
     }
 
-    private synchronized void keep(String key, Decoded decoded) {
+    long freeBytes() {
+        return maxBytes - bytes;
+    }
+
+    /** Keeps the source of the values for an entry's hits. */
+    synchronized void keep(Object key, Bytes stored, Type type, Supplier<?> hits, long sizeBytes) {
         forget(key);
-        values.put(key, decoded);
+        values.put(key, new Decoded(stored, type, hits, sizeBytes));
         oldestFirst.add(key);
-        bytes += decoded.stored.size();
+        bytes += sizeBytes;
         while (values.size() > maxEntries || bytes > maxBytes) {
             forget(oldestFirst.iterator().next());
         }
     }
 
-    synchronized void forget(String key) {
+    synchronized void forget(Object key) {
         Decoded decoded = values.remove(key);
         if (decoded != null) {
             oldestFirst.remove(key);
-            bytes -= decoded.stored.size();
+            bytes -= decoded.bytes;
         }
     }
 

@@ -1,5 +1,6 @@
 package io.sinkron.spring.cache;
 
+import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -16,7 +17,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
@@ -29,6 +29,8 @@ import org.springframework.util.ObjectUtils;
 public final class KeyText {
     /** Leaves room for a cache's name within the name of a lock. */
     private static final int MAX_BYTES = 400;
+
+    private static final Field PARAMETERS = ValueFields.named(SimpleKey.class, "params");
 
     private static final ClassValue<Boolean> HAS_TO_STRING = new ClassValue<>() {
         @Override
@@ -98,7 +100,7 @@ public final class KeyText {
             return "Date(" + date.getTime() + ")";
         } else if (key instanceof SimpleKey) {
             // Its own text is the same for ("a, b", "c") and ("a", "b, c").
-            return "SimpleKey" + text(new DirectFieldAccessor(key).getPropertyValue("params"));
+            return "SimpleKey" + text(ValueFields.read(PARAMETERS, key));
         } else if (key instanceof Optional<?> optional) {
             return "Optional" + list(optional.stream().map(this::text));
         } else if (key instanceof Map<?, ?> map) {
@@ -109,15 +111,24 @@ public final class KeyText {
         } else if (key instanceof Set<?> set) {
             return "Set" + list(set.stream().map(this::text).sorted());
         } else if (key instanceof Collection<?> parts) {
-            return list(parts.stream().map(this::text));
+            return elements(parts);
         } else if (key.getClass().isArray()) {
-            return text(Arrays.asList(ObjectUtils.toObjectArray(key)));
+            return elements(Arrays.asList(ObjectUtils.toObjectArray(key)));
         } else if (key instanceof Record) {
-            return key.getClass().getName()
-                    + list(Stream.of(key.getClass().getRecordComponents())
-                            .map(part -> text(new DirectFieldAccessor(key).getPropertyValue(part.getName()))));
+            return key.getClass().getName() + elements(ValueFields.components(key));
         }
         return key.getClass().getName() + quoted(String.valueOf(key.toString()));
+    }
+
+    /** Uses no stream, because every hit of a method with several arguments comes here. */
+    private String elements(Collection<?> parts) {
+        StringBuilder text = new StringBuilder("[");
+        String separator = "";
+        for (Object part : parts) {
+            text.append(separator).append(text(part));
+            separator = ",";
+        }
+        return text.append(']').toString();
     }
 
     private static String quoted(String text) {

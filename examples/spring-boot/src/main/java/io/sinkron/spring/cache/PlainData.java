@@ -222,7 +222,7 @@ final class PlainData {
         return VALUES;
     }
 
-    private static boolean isValue(Object value) {
+    static boolean isValue(Object value) {
         Class<?> type = value.getClass();
         return VALUES.contains(type)
                 || value instanceof Enum

@@ -38,7 +38,31 @@ final class ValueFields {
         }
     };
 
+    private static final ClassValue<List<Field>> COMPONENTS = new ClassValue<>() {
+        @Override
+        protected List<Field> computeValue(Class<?> type) {
+            return Stream.of(type.getRecordComponents())
+                    .map(part -> named(type, part.getName()))
+                    .toList();
+        }
+    };
+
     private ValueFields() {}
+
+    static Field named(Class<?> type, String name) {
+        Field field = Objects.requireNonNull(ReflectionUtils.findField(type, name), name);
+        ReflectionUtils.makeAccessible(field);
+        return field;
+    }
+
+    /** Returns the values of a record's fields, in the order of its constructor. */
+    static List<@Nullable Object> components(Object record) {
+        List<@Nullable Object> parts = new ArrayList<>();
+        for (Field field : COMPONENTS.get(record.getClass())) {
+            parts.add(read(field, record));
+        }
+        return parts;
+    }
 
     static boolean isOfJdk(Class<?> type) {
         ClassLoader loader = type.getClassLoader();

@@ -1,0 +1,109 @@
+package io.sinkron.spring.cache;
+
+import io.sinkron.Codec;
+import java.lang.reflect.Executable;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import org.springframework.util.Assert;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * A codec of Jackson 2 or 3 that knows whether its decoding is <i>pure</i>: whether the result depends on nothing but
+ * the bytes. Only then can a {@link Template} replace it. An application's own deserializer may depend on the caller,
+ * for example if it masks a field for some users.
+ *
+ * <p>Annotations, mix-ins and modules can all add such code, and Jackson has no API that lists it. This class therefore
+ * follows the fields of the deserializers that Jackson has built for the type. If they can't be read, the decoding
+ * counts as impure. Thread-safe.
+ */
+@NullMarked
+public final class JacksonCodec<T> implements Codec<T> {
+    private static final Pattern JACKSON = Pattern.compile("^(com\\.fasterxml|tools)\\.jackson\\.");
+
+    /** The classes that refer to further deserializers, or to the members that those call. */
+    private static final Pattern FOLLOWED =
+            Pattern.compile("\\.deser\\.|Deserializer$|\\.Annotated(Method|Constructor)$|\\.LinkedNode$");
+
+    /** Subtypes find their deserializers only while they are read. Injected values and ids come from elsewhere. */
+    private static final Pattern REFUSED = Pattern.compile("\\.TypeDeserializer$|\\.ObjectIdReader$|Inject");
+
+    private final Conversion<T, byte[]> encoder;
+    private final Conversion<byte[], T> decoder;
+    private final SingletonSupplier<Boolean> isPure;
+
+    /**
+     * Creates a codec.
+     *
+     * @param decoders returns the type's deserializer, and the mapper's settings that can be application code
+     */
+    public JacksonCodec(Conversion<T, byte[]> encoder, Conversion<byte[], T> decoder, Callable<List<?>> decoders) {
+        this.encoder = encoder;
+        this.decoder = decoder;
+        this.isPure = SingletonSupplier.of(() -> arePure(decoders));
+    }
+
+    @Override
+    public String id() {
+        return "json";
+    }
+
+    @Override
+    public byte[] encode(T value) throws Exception {
+        return encoder.apply(value);
+    }
+
+    @Override
+    public T decode(byte[] bytes) throws Exception {
+        return decoder.apply(bytes);
+    }
+
+    @Override
+    public String toString() {
+        return id();
+    }
+
+    boolean isPure() {
+        return isPure.obtain();
+    }
+
+    private static boolean arePure(Callable<List<?>> decoders) {
+        try {
+            check(decoders.call(), Collections.newSetFromMap(new IdentityHashMap<>()), new PureCode());
+            return true;
+        } catch (Exception | StackOverflowError | LinkageError impure) {
+            LoggerFactory.getLogger(JacksonCodec.class).debug("Each hit decodes its value: {}", impure.toString());
+            return false;
+        }
+    }
+
+    private static void check(@Nullable Object part, Set<Object> seen, PureCode code) {
+        if (part == null || !seen.add(part)) {
+            return;
+        }
+        Class<?> type = part.getClass();
+        boolean isConstant = part instanceof Enum && !inherits(type, JACKSON);
+        boolean isPlain = type.isArray() || ValueFields.isOfJdk(type);
+        boolean isStandard = isPlain || JACKSON.matcher(type.getName()).find();
+        Assert.isTrue(isConstant || (isStandard && !inherits(type, REFUSED)), () -> "Jackson uses a " + type.getName());
+        if (part instanceof Executable member) {
+            code.check(member);
+        } else if (isPlain || inherits(type, FOLLOWED)) {
+            PlainData.parts(part).forEach(next -> check(next, seen, code));
+        }
+    }
+
+    private static boolean inherits(@Nullable Class<?> type, Pattern name) {
+        return type != null
+                && (name.matcher(type.getName()).find()
+                        || inherits(type.getSuperclass(), name)
+                        || Stream.of(type.getInterfaces()).anyMatch(each -> inherits(each, name)));
+    }
+}
