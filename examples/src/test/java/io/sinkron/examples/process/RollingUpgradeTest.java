@@ -45,6 +45,12 @@ class RollingUpgradeTest {
 
     @Test
     @Tag("long")
+    void nothingIsLostWhenTheFeatureLevelRises() throws Exception {
+        rollOutTwice(Release.V0_6_0, List.of());
+    }
+
+    @Test
+    @Tag("long")
     void nothingIsLostWhenTheRulesOfQueuesChange() throws Exception {
         rollOutTwice(Release.V0_4_0, List.of());
     }

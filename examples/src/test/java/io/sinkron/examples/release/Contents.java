@@ -17,11 +17,15 @@ import io.sinkron.cache.PutOptions;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.ClusterSemaphore;
+import io.sinkron.lock.JobAdministration;
+import io.sinkron.lock.JobStatus;
+import io.sinkron.lock.JobTimer;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockStatus;
 import io.sinkron.lock.LockTimeoutException;
+import io.sinkron.lock.Schedule;
 import io.sinkron.queue.ClientQueues;
 import io.sinkron.queue.ClientQueues.ClientMessage;
 import io.sinkron.queue.Delivery;
@@ -39,6 +43,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -84,6 +89,9 @@ final class Contents {
         if (node.cluster().status().level() >= FeatureLevel.V5) {
             writeFifthLevel();
         }
+        if (node.cluster().status().level() >= FeatureLevel.V6) {
+            writeSixthLevel();
+        }
     }
 
     /** Finds everything, and uses it up. */
@@ -102,6 +110,9 @@ final class Contents {
         }
         if (fact("version in line") != null) {
             checkFifthLevel();
+        }
+        if (fact("failed run") != null) {
+            checkSixthLevel();
         }
     }
 
@@ -396,6 +407,28 @@ final class Contents {
         assertEquals(0, queue("purged").stats().leaving());
         take(queue("tight"), "moved");
         assertEquals(0, queue("tight").stats().ready());
+    }
+
+    private void writeSixthLevel() throws Exception {
+        String name = prefix + "report";
+        JobAdministration jobs = node.locks().jobs();
+        AtomicInteger runs = new AtomicInteger();
+        JobTimer timer = node.locks().schedule(name, Schedule.every(Duration.ofSeconds(2)), (due, lock) -> {
+            if (runs.incrementAndGet() > 1) {
+                throw new IllegalStateException("broken");
+            }
+        });
+        await(() -> runs.get() > 1 && jobs.status(name).isFailing());
+        timer.close();
+        note("failed run", jobs.pause(name).lastFailure().orElseThrow().tick());
+    }
+
+    private void checkSixthLevel() {
+        JobStatus job = node.locks().jobs().status(prefix + "report");
+        assertTrue(job.isPaused());
+        assertEquals(number("failed run"), job.lastFailure().orElseThrow().tick());
+        assertTrue(job.lastSuccess().orElseThrow().tick() < number("failed run"));
+        assertFalse(node.locks().jobs().resume(prefix + "report").isPaused());
     }
 
     private CoherentCache<String, String> bounded() {

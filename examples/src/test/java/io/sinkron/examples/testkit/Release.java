@@ -12,7 +12,8 @@ public enum Release {
     V0_3_0("0.3.0", "af4458d2", FeatureLevel.V3),
     V0_4_0("0.4.0", "4a4fa176", FeatureLevel.V4),
     V0_5_0("0.5.0", "c7f6e025", FeatureLevel.V5),
-    V0_6_0("0.6.0", "2defabf7", FeatureLevel.V5);
+    V0_6_0("0.6.0", "2defabf7", FeatureLevel.V5),
+    V0_7_0("0.7.0", "c3f6b30f", FeatureLevel.V6);
 
     /** The predecessor of the present code. */
     public static final Release LATEST = values()[values().length - 1];
