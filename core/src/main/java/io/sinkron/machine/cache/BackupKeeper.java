@@ -59,11 +59,6 @@ final class BackupKeeper {
         return recovering;
     }
 
-    /** Returns the number of held values. */
-    int size() {
-        return held.size();
-    }
-
     /** Takes a writer's newest value. */
     void backup(NodeId writer, Backup backup) {
         if (backup.value().version() <= settled) {

@@ -42,6 +42,8 @@ final class Context {
     boolean isServing;
     /** The budget that the replicated state has reached, 0 while there is room: see {@link CacheNode#fullAt}. */
     long fullAt;
+    /** The room that the replicated state has left: see {@link CacheNode#freeBytes}. */
+    long freeBytes = Long.MAX_VALUE;
     /** Whether main memory is an external store: see {@link CacheNode#memoryIsExternal}. */
     boolean isMemoryExternal;
     /** The cluster's feature level, as far as this node has applied the log. */
@@ -71,6 +73,11 @@ final class Context {
     /** Returns how many lists of hashes a value may have: see {@link RecentWrites}. 0 below feature level 3. */
     int maxHashLists() {
         return level < FeatureLevel.V3 ? 0 : RecentWrites.maxLists(maxValueBytes);
+    }
+
+    /** Returns the most bytes of unsaved values: the room for local copies, and a part of the heap that the state doesn't use. */
+    long maxUnsavedBytes() {
+        return Math.min(options.maxBytes(), Long.MAX_VALUE / 2) + Math.max(4 << 20, freeBytes / 4);
     }
 
     long clusterMillis() {

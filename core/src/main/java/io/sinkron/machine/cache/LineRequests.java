@@ -50,6 +50,7 @@ final class LineRequests {
             request(line, work);
             dirty.hurry(line, work);
             keepTimers(line, work);
+            dirty.backlog.settled(line, work);
         }
         capacity.update(line);
         if (work != null) {
@@ -141,6 +142,7 @@ final class LineRequests {
 
     /** Takes a new view, with this node a member throughout. */
     void viewInstalled() {
+        dirty.order.clear();
         for (Line line : new ArrayList<>(busy)) {
             Work work = line.work();
             if (line.state.isRequesting()) {

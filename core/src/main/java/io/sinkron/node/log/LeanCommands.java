@@ -54,6 +54,11 @@ public final class LeanCommands {
         return proposed;
     }
 
+    /** Whether this node has applied the command, and still has its answer. */
+    boolean isApplied(CommandId command) {
+        return applier.state().answers().answer(command).isPresent();
+    }
+
     /** Sets the command of the entry that is applied next. */
     public void applying(Optional<Command> command) {
         applying = command;

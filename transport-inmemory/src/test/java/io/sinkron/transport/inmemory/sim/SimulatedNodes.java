@@ -85,7 +85,11 @@ public final class SimulatedNodes implements AutoCloseable {
 
     /** As {@link #SimulatedNodes(int, long)}, with changed options. */
     public SimulatedNodes(int count, long seed, UnaryOperator<NodeOptions> change) {
-        this(change, Memory.REPLICATED, count, seed);
+        this(count, seed, Memory.REPLICATED, change);
+    }
+
+    SimulatedNodes(int count, long seed, Memory memory, UnaryOperator<NodeOptions> change) {
+        this(change, memory, count, seed);
         awaitReady();
     }
 
@@ -183,6 +187,12 @@ public final class SimulatedNodes implements AutoCloseable {
     public static NodeOptions withEntriesInFlight(NodeOptions options, int entries) {
         RaftOptions raft = options.raft().withFlow(entries, 1 << 20, entries, 1 << 20);
         return copy(options, options.externalQueues(), raft, options.lease(), options.cache());
+    }
+
+    /** Returns options with the limits that Raft has in a heap of this size. */
+    static NodeOptions withRaftForHeap(NodeOptions options, long heapBytes) {
+        return copy(
+                options, options.externalQueues(), RaftOptions.forHeap(heapBytes), options.lease(), options.cache());
     }
 
     /** Returns options under which a follower that misses a few entries needs a snapshot. */
