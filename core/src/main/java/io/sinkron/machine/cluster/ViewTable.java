@@ -57,6 +57,13 @@ public final class ViewTable {
         return current.epoch() == active.epoch();
     }
 
+    /** Returns the members of a view that a later view lacks, or has replaced by a later start. */
+    public static List<Member> lost(View earlier, View later) {
+        return earlier.members().stream()
+                .filter(member -> !later.has(member.id(), member.incarnation()))
+                .toList();
+    }
+
     /** Applies a command; returns whether it had an effect. */
     public boolean apply(ClusterCommand command) {
         if (command instanceof PrepareView prepare) {

@@ -27,13 +27,14 @@ import java.util.TreeSet;
  * Stops this node in order, so that no call at another node fails, ends as unknown, or waits for the end of a lease.
  *
  * <pre>
- *   RUNNING ──begin──▶ HANDING_OVER ──not needed now──▶ LEAVING ──no view has it──▶ STOPPED
- *                           └────── alone, cut off, or the time is over ─────────────▲
+ *   RUNNING ──begin──▶ SAVING ──▶ HANDING_OVER ──not needed now──▶ LEAVING ──no view has it──▶ STOPPED
+ *                                      └────── alone, cut off, or the time is over ─────────────▲
  * </pre>
  *
  * <ol>
  * <li>It takes no more calls of its clients. Waits end; other calls continue to their ends. Dirty cache lines go to
- *   main memory. A leader transfers leadership first, because an interrupted stop then harms the others least.
+ *   main memory. It waits for those without a backup, because a lagging node is excluded once the view changes.
+ * <li>A leader transfers leadership first, because an interrupted stop then harms the others least.
  * <li>It asks for no share of the ring. While it is alive, a view gives its queues and lines to others, as when a node
  *   joins.
  * <li>It asks each member of that view whether it is still needed, for the answer to a request or for a backup.
@@ -46,6 +47,8 @@ import java.util.TreeSet;
 final class OrderlyStop {
     private static final long ASK_NANOS = 20_000_000;
     private static final long TRANSFER_NANOS = 200_000_000;
+    /** The time that saving leaves for the hand-over, unless that is more than half of the patience. */
+    private static final long HAND_OVER_NANOS = 2_500_000_000L;
 
     /**
      * How long there may be neither a leader nor a lease before this node considers itself cut off; longer than an
@@ -55,6 +58,7 @@ final class OrderlyStop {
 
     private enum Phase {
         RUNNING,
+        SAVING,
         HANDING_OVER,
         LEAVING,
         STOPPED
@@ -74,6 +78,7 @@ final class OrderlyStop {
     private Phase phase = Phase.RUNNING;
     private long call;
     private long deadlineNanos;
+    private long handOverAtNanos;
     private long askedEpoch;
     private long askAtNanos;
     private long transferAtNanos;
@@ -112,16 +117,24 @@ final class OrderlyStop {
             outputs.add(new NodeEffect.Complete(stopCall, services.unsaved(), Optional.empty()));
             return;
         }
-        phase = Phase.HANDING_OVER;
+        phase = Phase.SAVING;
         call = stopCall;
         deadlineNanos = deadline;
+        handOverAtNanos = deadline - Math.min(HAND_OVER_NANOS, (deadline - now) / 2);
         askAtNanos = now;
         transferAtNanos = now;
         connectedNanos = now;
-        leaderLink.giveUpShare(now);
         group.endCalls();
         ends.endWaits(now);
         services.close(deadline, now);
+        handOverIfSaved(now);
+    }
+
+    private void handOverIfSaved(long now) {
+        if (phase == Phase.SAVING && (now - handOverAtNanos >= 0 || !services.hasLastCopies())) {
+            phase = Phase.HANDING_OVER;
+            leaderLink.giveUpShare(now);
+        }
     }
 
     /** Returns why this node takes no calls; empty before {@link #begin}. */
@@ -160,6 +173,10 @@ final class OrderlyStop {
         View active = state.view().active();
         if (leader.isPresent() || leaderLink.hasLease(now)) {
             connectedNanos = now;
+        }
+        handOverIfSaved(now);
+        if (phase == Phase.SAVING) {
+            return false;
         }
         boolean isCutOff = now - connectedNanos >= CUT_OFF_NANOS;
         boolean isLeading = handLeadershipOver(active, now);

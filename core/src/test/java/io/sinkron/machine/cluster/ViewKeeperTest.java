@@ -262,7 +262,21 @@ class ViewKeeperTest {
     }
 
     @Test
-    void severalChangesMakeOneView() {
+    void ofTwoSilentMembersTheSecondGetsTimeToSave() {
+        lead(view(1, "n1", "n2", "n3"), true, 0);
+        keepAlive(0, 1100, 1, "n1");
+        keeper.follows(NodeId.of("n2"), 500 * MS);
+        assertEquals(prepare(1, member("n1", 1), member("n2", 1)), tick(OVER));
+        keeper.viewChanged(view(2, "n1", "n2"), false, OVER * MS);
+        keepAlive(1150, 3450, 2, "n1");
+        assertEquals(NOTHING, tick(3499));
+        assertEquals(3500 * MS, keeper.deadline());
+        assertEquals(prepare(2, member("n1", 1)), tick(3500));
+    }
+
+    @Test
+    void severalChangesMakeOneViewInAClusterWithoutCaches() {
+        keeper.hasCaches(false);
         lead(view(1, "n1", "n2", "n3"), true, 0);
         keepAlive(0, 1000, 1, "n1");
         assertEquals(NOTHING, tick(OVER - 1));
