@@ -18,7 +18,8 @@ final class Caches implements Activity {
     /** Remembers a cache, and gives it the weakest durability that loses no write in this run. */
     <K, V> CacheConfig.Builder<K, V> config(CacheConfig.Builder<K, V> builder, String name) {
         names.add(name);
-        return builder.durability(run.isOrderly() ? Durability.BACKED_UP : Durability.WRITE_THROUGH);
+        boolean losesOneAtATime = run.isOrderly() || run.has(Habit.DYING_MEMBERS);
+        return builder.durability(losesOneAtATime ? Durability.BACKED_UP : Durability.WRITE_THROUGH);
     }
 
     /** Forgets a cache that its user has destroyed. */

@@ -55,14 +55,17 @@ enum Trouble {
     CACHE_FLOOD("A flood of cache calls", Stores.REPLICATED) {
         @Override
         void begin(SimulatedNodes cluster) {
-            CacheConfig<String, String> config = CacheConfig.builder("flood")
-                    .durability(Durability.WRITE_THROUGH)
-                    .build();
+            CacheConfig<String, String> config = CacheConfig.builder("flood").build();
+            PutOptions through = PutOptions.DEFAULT.durable(Durability.WRITE_THROUGH);
             flood(
                     cluster,
                     4,
-                    (node, i) ->
-                            node.cache(config).putAsync("key " + i, body(i), PutOptions.DEFAULT, CallOptions.DEFAULT));
+                    (node, i) -> node.cache(config)
+                            .putAsync(
+                                    "key " + i,
+                                    body(i),
+                                    i % 2 == 0 ? through : PutOptions.DEFAULT,
+                                    CallOptions.DEFAULT));
         }
     },
     LOCK_LIMITS("Locks at `maxLocks`", Stores.REPLICATED) {

@@ -52,10 +52,11 @@ class GraySimulationTest {
 
     /** Runs some seeds, and further ones until all situations were reached. */
     private static void run(Map<FaultKind, Long> means, String... situations) {
-        Faults faults =
-                new Faults(REPEATING, DiskQuality.PERFECT, NodeQuality.PERFECT, StoreQuality.PERFECT, means, false);
         Marks marks = new Marks();
         LongConsumer check = seed -> {
+            // With one failure at a time, the cache's workload has the default durability.
+            Faults faults = new Faults(
+                    REPEATING, DiskQuality.PERFECT, NodeQuality.PERFECT, StoreQuality.PERFECT, means, seed % 3 == 0);
             SimulationReport report = Simulation.builder()
                     .seed(seed)
                     .nodes(seed % 4 == 0 ? 5 : 3)
@@ -70,7 +71,7 @@ class GraySimulationTest {
                 marks.addAll(report.marks());
             }
         };
-        long end = Effort.firstSeed() + Effort.scale(2);
+        long end = Effort.firstSeed() + Effort.scale(3);
         SeedSweep.run(LongStream.range(Effort.firstSeed(), end), check);
         for (long seed = end; Stream.of(situations).anyMatch(each -> marks.count(each) == 0); seed++) {
             assertTrue(seed < end + MOST_SEEDS, () -> "only these were reached: " + marks.counts());
