@@ -20,6 +20,7 @@ import java.util.TreeMap;
  * @param logWrites how long writes to the log took until they were durable, the sync of the disk included
  * @param cache what the node's caches did, all together; {@link io.sinkron.cache.CoherentCache#statistics} has those of one
  * @param clients the connections between this node and clients, or between this client and members
+ * @param overloaded how many calls were refused as {@link Refusal.Overloaded}; {@code refusals} counts them as {@code unavailable}
  */
 public record Metrics(
         Timing lockWaits,
@@ -30,7 +31,34 @@ public record Metrics(
         long leaseLosses,
         Timing logWrites,
         Cache cache,
-        Clients clients) {
+        Clients clients,
+        long overloaded) {
+    /**
+     * Creates the counters of a node that has refused no call as overloaded.
+     *
+     * @param lockWaits how long granted acquires took
+     * @param lockHolds how long locks were held that were released here
+     * @param refusals how many calls were refused, by {@link Refusal#code}
+     * @param deliveries messages that were delivered to consumers here
+     * @param redeliveries those of them that had been delivered before
+     * @param leaseLosses how often the node has lost its lease
+     * @param logWrites how long writes to the log took until they were durable
+     * @param cache what the node's caches did, all together
+     * @param clients the connections between clients and members
+     */
+    public Metrics(
+            Timing lockWaits,
+            Timing lockHolds,
+            SortedMap<String, Long> refusals,
+            long deliveries,
+            long redeliveries,
+            long leaseLosses,
+            Timing logWrites,
+            Cache cache,
+            Clients clients) {
+        this(lockWaits, lockHolds, refusals, deliveries, redeliveries, leaseLosses, logWrites, cache, clients, 0);
+    }
+
     /**
      * Creates the counters of a node without clients.
      *
@@ -78,6 +106,7 @@ public record Metrics(
      * @param logWrites how long writes to the log took until they were durable, the sync of the disk included
      * @param cache what the node's caches did, all together
      * @param clients the connections between clients and members
+     * @param overloaded how many calls were refused as {@link Refusal.Overloaded}
      */
     public Metrics {
         refusals = Collections.unmodifiableSortedMap(new TreeMap<>(refusals));

@@ -140,7 +140,8 @@ class ArchitectureTest {
 
     @Test
     void thePackagesOfTheNodeUseOnlyLowerOnes() {
-        List<String> downwards = Stream.of(".core", ".client", ".relay", ".stores", ".group", ".log", "", ".state")
+        List<String> downwards = Stream.of(
+                        ".core", ".client", ".entrance", ".relay", ".stores", ".group", ".log", "", ".state")
                 .map(name -> "io.sinkron.node" + name)
                 .toList();
         for (int i = 1; i < downwards.size(); i++) {

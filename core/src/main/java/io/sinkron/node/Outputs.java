@@ -26,6 +26,7 @@ public final class Outputs {
     private final List<NodeEffect> effects = new ArrayList<>();
     private final ArrayDeque<Message> toSelf = new ArrayDeque<>();
     private Optional<Clients> clients = Optional.empty();
+    private Optional<Progress> progress = Optional.empty();
     private int openCalls;
 
     /** Takes what concerns the client processes of a member. The calls that it makes for them have negative ids. */
@@ -35,12 +36,37 @@ public final class Outputs {
         void published(NodeEvent event);
     }
 
+    /** Learns when the cluster has finished its work for a call. */
+    public interface Progress {
+        void ended(long call, Answer answer);
+
+        /** The call stays open, but waits for a lock's holder. */
+        void waits(long call);
+
+        /** The call waits for a function of the application, and then continues. */
+        void computes(long call);
+    }
+
     public Outputs(NodeId self) {
         this.self = self;
     }
 
     public void serve(Clients served) {
         clients = Optional.of(served);
+    }
+
+    public void watch(Progress watcher) {
+        progress = Optional.of(watcher);
+    }
+
+    /** See {@link Progress#waits}. */
+    public void waits(long call) {
+        progress.ifPresent(watcher -> watcher.waits(call));
+    }
+
+    private void ended(long call, Answer answer) {
+        openCalls--;
+        progress.ifPresent(watcher -> watcher.ended(call, answer));
     }
 
     /** Sends a message. A message to this node itself is delivered within the turn. */
@@ -63,7 +89,7 @@ public final class Outputs {
     }
 
     public void complete(long call, Answer answer) {
-        openCalls--;
+        ended(call, answer);
         if (call < 0 && clients.isPresent()) {
             clients.get().completed(call, answer);
         } else {
@@ -74,7 +100,7 @@ public final class Outputs {
     /** Completes the call of a command with the state's answer. */
     public void applied(long call, Answer answer, CommandId command) {
         if (answer instanceof LockAnswer.Granted || answer instanceof LockAnswer.GrantedAll) {
-            openCalls--;
+            ended(call, answer);
             effects.add(new NodeEffect.Complete(call, answer, Optional.of(command)));
         } else {
             complete(call, answer instanceof LockAnswer.WaitCancelled ? WAIT_CANCELLED : answer);
@@ -86,6 +112,7 @@ public final class Outputs {
         if (effect instanceof CacheEffect.Complete done) {
             complete(done.call(), done.answer());
         } else if (effect instanceof CacheEffect.Compute compute) {
+            progress.ifPresent(watcher -> watcher.computes(compute.call()));
             add(new NodeEffect.Compute(
                     compute.call(), compute.run(), compute.function(), compute.present(), compute.clusterMillis()));
         } else if (effect instanceof CacheEffect.Invalidated line) {

@@ -18,6 +18,7 @@ public final class Meters {
     private final Histogram lockWaits = new Histogram();
     private final Histogram lockHolds = new Histogram();
     private final ConcurrentHashMap<String, LongAdder> refusals = new ConcurrentHashMap<>();
+    private final LongAdder overloaded = new LongAdder();
     private final LongAdder deliveries = new LongAdder();
     private final LongAdder redeliveries = new LongAdder();
     private final LongAdder leaseLosses = new LongAdder();
@@ -49,7 +50,7 @@ public final class Meters {
      */
     public void ended(Answer answer, boolean isGrant, long released, long madeNanos, long now) {
         if (answer instanceof Refusal refusal) {
-            refusals.computeIfAbsent(refusal.code(), code -> new LongAdder()).increment();
+            refused(refusal);
         } else if (isGrant) {
             lockWaits.add(now - madeNanos);
         } else if (released != 0 && answer instanceof LockAnswer.Released end && end.holds() == 0) {
@@ -64,6 +65,14 @@ public final class Meters {
                     redeliveries.increment();
                 }
             }
+        }
+    }
+
+    /** Counts a refused call. */
+    public void refused(Refusal refusal) {
+        refusals.computeIfAbsent(refusal.code(), code -> new LongAdder()).increment();
+        if (refusal instanceof Refusal.Overloaded) {
+            overloaded.increment();
         }
     }
 
@@ -111,6 +120,7 @@ public final class Meters {
                         lines.audited(),
                         lines.inconclusive(),
                         lines.violations()),
-                new Metrics.Clients(clients, clientsDropped.sum(), membersLeft.sum()));
+                new Metrics.Clients(clients, clientsDropped.sum(), membersLeft.sum()),
+                overloaded.sum());
     }
 }

@@ -3,6 +3,8 @@ package io.sinkron.runtime;
 import io.sinkron.Answer;
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
+import io.sinkron.Refusal;
+import io.sinkron.ServiceKind;
 import io.sinkron.Subscription;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus;
@@ -58,6 +60,9 @@ public interface Port {
 
     /** Ends a finding before its time, if it is listed. */
     void resolved(FindingCode code, String subject);
+
+    /** Records that a call was refused before it reached the node. */
+    default void refused(ServiceKind service, Refusal.Overloaded refusal) {}
 
     /** Records how long a lock of this process was held. */
     void lockWasHeld(long nanos);

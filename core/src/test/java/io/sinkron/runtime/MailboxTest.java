@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.runtime.Mailbox.Task;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -56,5 +58,26 @@ class MailboxTest {
         assertTrue(all.await(15, TimeUnit.SECONDS));
         reader.join();
         assertEquals(0, all.getCount());
+    }
+
+    @Test
+    void deferrableInputsKeepTheirOrderAndAreOvertakenOnlyInACrowd() {
+        Mailbox mailbox = new Mailbox(Integer.MAX_VALUE, System::nanoTime);
+        List<Integer> seen = new ArrayList<>();
+        List<Integer> expected = new ArrayList<>();
+        for (int i = 0; i < 10 * Mailbox.CROWD; i++) {
+            int number = i;
+            mailbox.putDeferrable((node, now) -> seen.add(number));
+            expected.add(number);
+        }
+        mailbox.put((node, now) -> seen.add(-1));
+        expected.add(Mailbox.CROWD, -1);
+        mailbox.deliver(null, 4_096);
+        mailbox.putDeferrable((node, now) -> seen.add(-2));
+        expected.add(-2);
+        while (mailbox.hasInputs()) {
+            mailbox.deliver(null, 4_096);
+        }
+        assertEquals(expected, seen);
     }
 }

@@ -17,6 +17,11 @@ public final class ClientLimits {
     /** So many reads of single locks may be open beyond the limits of calls, which a flood of sends may reach. */
     public static final int LOCK_READS = 64;
 
+    /** So many acknowledgements and other settlements may be open beyond those limits, with so many bytes. */
+    public static final int SETTLEMENTS = 4_096;
+
+    public static final int SETTLEMENT_BYTES = 4 << 20;
+
     /** The bytes of a client's requests at its member from which further ones wait at the client. */
     public static final int OPEN_BYTES = 16 << 20;
 

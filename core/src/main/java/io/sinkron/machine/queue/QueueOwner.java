@@ -105,7 +105,7 @@ final class QueueOwner {
             // Waits behind the other consumers; the first of them checks for all.
             state.park(queue, work, now);
             queue.wakeHint = Math.max(1, queue.wakeHint);
-        } else if (queue.pending.size() >= options.maxPending()) {
+        } else if (queue.pending.size() >= (work.request.isSettlement() ? 2L : 1L) * options.maxPending()) {
             state.finish(work, new Refusal.Overloaded("maxPending", options.maxPending()));
             return;
         } else {

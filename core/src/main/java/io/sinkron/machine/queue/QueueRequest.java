@@ -27,6 +27,20 @@ public sealed interface QueueRequest {
                         .allMatch(message -> message.dedupId().isEmpty());
     }
 
+    /** Whether the request sends messages. */
+    default boolean isSend() {
+        return this instanceof Operate operate && operate.operation instanceof QueueOp.Enqueue;
+    }
+
+    /** Whether the request ends or extends deliveries. Each limit of open calls has extra room for these. */
+    default boolean isSettlement() {
+        return this instanceof Operate operate
+                && (operate.operation instanceof QueueOp.Ack
+                        || operate.operation instanceof QueueOp.Nack
+                        || operate.operation instanceof QueueOp.Extend
+                        || operate.operation instanceof QueueOp.ReturnConsumer);
+    }
+
     /** Whether the request receives messages for this session. */
     default boolean isDequeueOf(String session) {
         return this instanceof Dequeue dequeue && dequeue.consumer.equals(session);

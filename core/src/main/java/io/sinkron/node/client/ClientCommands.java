@@ -209,7 +209,7 @@ final class ClientCommands implements Route {
             answered(id(applied.sequence()), applied.answer());
         } else if (message instanceof ClientMessage.Waiting waiting) {
             reached(waiting.sequence(), now);
-            proposer.waits(id(waiting.sequence()));
+            proposer.waits(id(waiting.sequence())).ifPresent(outputs::waits);
         } else if (message instanceof ClientMessage.WaitEnded ended) {
             CommandId acquire = id(ended.sequence());
             proposer.lostAnswer(acquire).ifPresent(answer -> {

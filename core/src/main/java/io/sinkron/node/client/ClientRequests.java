@@ -128,7 +128,8 @@ final class ClientRequests {
         boolean isKeepAlive = request instanceof ClientRequest.KeepAlive;
         boolean isLockRead = request instanceof ClientRequest.ReadLocks && !request.isListing();
         int more = isKeepAlive ? ClientLimits.OPEN_CALLS : isLockRead ? ClientLimits.LOCK_READS : 0;
-        Optional<Refusal> refusal = overload(request, more).or(() -> ClientRules.refusal(request));
+        Optional<Refusal> refusal = overload(request, request.isSettlement() ? ClientLimits.SETTLEMENTS : more)
+                .or(() -> ClientRules.refusal(request));
         if (refusal.isPresent()) {
             outputs.complete(call.id(), refusal.get());
             return;
@@ -138,7 +139,10 @@ final class ClientRequests {
         if (isKeepAlive) {
             link.keepAliveWithin(call.deadlineNanos() - now, now);
         }
-        if ((isKeepAlive || isLockRead) && link.isOpen()) {
+        boolean overtakesSends = request.isSettlement()
+                && sentBytes >= ClientLimits.OPEN_BYTES
+                && sentBytes < ClientLimits.OPEN_BYTES + ClientLimits.SETTLEMENT_BYTES;
+        if ((isKeepAlive || isLockRead || overtakesSends) && link.isOpen()) {
             send(open, now);
         }
     }

@@ -118,7 +118,7 @@ final class LocalEffects implements StateSink {
     @Override
     public void waiting(CommandId id) {
         if (isMine(id)) {
-            proposer.waits(id);
+            proposer.waits(id).ifPresent(outputs::waits);
         } else {
             clients.commands().waiting(id);
         }

@@ -58,6 +58,13 @@ public final class Proposer {
     /** The open commands that are callers' own. The stores bound theirs, and take no room from them. */
     private int openCalls;
 
+    /** The highest sequence that has been applied. */
+    private long lastApplied;
+
+    /** Its value at the last check for lost commands, and when such a check last found it raised. */
+    private long notedApplied;
+
+    private long appliedNanos;
     private long lastSubmitNanos;
     private long nextSequence = 1;
     private long nextResendNanos;
@@ -76,8 +83,10 @@ public final class Proposer {
     /** Takes a command; {@link #answered} takes its answer. Returns a refusal if the command can't be accepted. */
     public Optional<Refusal> submit(CommandBody body, Purpose purpose, long deadline, long now) {
         boolean isClient = purpose instanceof Purpose.ClientCall;
-        if (isClient && openCalls >= limits.openCalls()) {
-            return Optional.of(new Refusal.Overloaded("openCalls", limits.openCalls()));
+        // A flood of acquires must leave room for the releases and for the ticks of jobs.
+        long most = (body instanceof LockCommand lock && !lock.isNewWork() ? 2L : 1L) * limits.openCalls();
+        if (isClient && openCalls >= most) {
+            return Optional.of(new Refusal.Overloaded("openCalls", most));
         }
         if (isClient && nextSequence - lowestOpen() >= limits.answerWindow()) {
             return Optional.of(new Refusal.Overloaded("answerWindow", limits.answerWindow()));
@@ -207,8 +216,15 @@ public final class Proposer {
             return;
         }
         nextResendNanos = now + limits.resendNanos() / 4;
+        if (notedApplied != lastApplied) {
+            notedApplied = lastApplied;
+            appliedNanos = now;
+        }
+        // While the answers get further, later commands only wait their turn. Repeating them would slow the link.
+        boolean isAdvancing = route.hasRemoteLeader() && lastApplied > 0 && now - appliedNanos < limits.resendNanos();
         open.forEach(pending -> {
-            if (now - pending.sentNanos >= limits.resendNanos() && !route.isUnderWay(pending.place, now)) {
+            boolean isQueued = isAdvancing && pending.isSent && pending.id.sequence() > lastApplied;
+            if (now - pending.sentNanos >= limits.resendNanos() && !isQueued && !route.isUnderWay(pending.place, now)) {
                 if (isLeaderOnly(pending)) {
                     finish(pending);
                 } else {
@@ -263,18 +279,21 @@ public final class Proposer {
         if (pending == null) {
             return Optional.empty();
         }
+        lastApplied = Math.max(lastApplied, id.sequence());
         finish(pending);
         return Optional.of(pending.purpose);
     }
 
-    /** Marks an acquire of this node as applied and waiting. */
-    public void waits(CommandId id) {
+    /** Marks an acquire of this node as applied and waiting. Returns its call, if that is open. */
+    public Optional<Long> waits(CommandId id) {
         Pending pending = open.remove(id.sequence());
         if (pending != null) {
             pending.isWaiting = true;
             pending.encoded = Bytes.EMPTY;
             waiting.put(id.sequence(), pending);
         }
+        return Optional.ofNullable(waiting.get(id.sequence()))
+                .map(acquire -> acquire.purpose instanceof Purpose.ClientCall call ? call.call() : null);
     }
 
     /** Returns the calls that were applied and wait, in their order. */

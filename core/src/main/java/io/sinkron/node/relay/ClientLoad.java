@@ -74,9 +74,15 @@ final class ClientLoad {
         boolean isKeepAlive = request instanceof ClientRequest.KeepAlive;
         boolean isLockRead = request instanceof ClientRequest.ReadLocks && !request.isListing();
         int most = isKeepAlive ? 2 * CLIENT_CALLS : calls.allowedCount() + (isLockRead ? ClientLimits.LOCK_READS : 0);
+        most += request.isSettlement() ? ClientLimits.SETTLEMENTS : 0;
+        boolean mayExceedBytes = isKeepAlive
+                || isLockRead
+                || (request.isSettlement()
+                        && client.callBytes < CLIENT_BYTES + ClientLimits.SETTLEMENT_BYTES
+                        && calls.bytes < BUSY_BYTES + 2 * SHARED_BYTES);
         if (client.calls.size() - client.receives >= most || calls.count >= BUSY_CALLS + 2 * SHARED_CALLS) {
             return Optional.of(new Refusal.Overloaded("open calls of a client", most));
-        } else if (!isKeepAlive && !isLockRead && client.callBytes >= calls.allowedBytes()) {
+        } else if (!mayExceedBytes && client.callBytes >= calls.allowedBytes()) {
             return Optional.of(new Refusal.Overloaded("open bytes of a client", calls.allowedBytes()));
         }
         return Optional.empty();

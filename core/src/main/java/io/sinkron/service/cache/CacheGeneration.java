@@ -4,6 +4,7 @@ import io.sinkron.Answer;
 import io.sinkron.BadRequestException;
 import io.sinkron.Bytes;
 import io.sinkron.IndeterminateException;
+import io.sinkron.StateFullException;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheMismatchException;
 import io.sinkron.cache.Durability;
@@ -31,7 +32,9 @@ import io.sinkron.service.Refusals;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The present generation of a named cache, read by every access to it. It is an ordinary cache line, so reading it is nearly always a local
@@ -60,6 +63,10 @@ final class CacheGeneration extends EntryLines {
 
     /** Whether the descriptor may lack the options of {@link #retention}. They are written once, before any entry. */
     private volatile boolean isRetentionDue;
+
+    /** The founding or configuring that this node has begun last. */
+    private final AtomicReference<CompletableFuture<?>> setUp =
+            new AtomicReference<>(CompletableFuture.completedFuture(null));
 
     CacheGeneration(CacheConfig<?, ?> config, LineCalls lines, CacheCollector collector) {
         this.cache = config.name();
@@ -128,7 +135,9 @@ final class CacheGeneration extends EntryLines {
     @Override
     CompletableFuture<Long> read(Operation<?> call) {
         return readIfFounded(call)
-                .thenCompose(present -> present > 0 ? CompletableFuture.completedFuture(present) : found(call));
+                .thenCompose(present -> present > 0
+                        ? CompletableFuture.completedFuture(present)
+                        : alone(call, () -> found(call), () -> read(call)));
     }
 
     @Override
@@ -150,12 +159,30 @@ final class CacheGeneration extends EntryLines {
                         : generation(Refusals.expect(answer, Value.class).value()));
     }
 
-    /** A founding whose outcome is unknown is no effect of the caller's read or write, so that goes on. */
+    /**
+     * Lets one call at a time set the descriptor up, because each attempt takes several round trips. The other calls
+     * wait for it, and look again. So does a call whose attempt has an unknown outcome, which is no effect of its own
+     * read or write.
+     */
+    private <T> CompletableFuture<T> alone(
+            Operation<?> call, Supplier<CompletableFuture<T>> attempt, Supplier<CompletableFuture<T>> again) {
+        CompletableFuture<Void> start = new CompletableFuture<>();
+        CompletableFuture<T> mine = start.thenCompose(now -> attempt.get());
+        CompletableFuture<?> running = setUp.updateAndGet(last -> last.isDone() ? mine : last);
+        if (running == mine) {
+            start.complete(null);
+            return mine.exceptionallyCompose(
+                    failure -> mayRepeat(call, failure) ? again.get() : CompletableFuture.failedFuture(failure));
+        }
+        return call.inTime(running.handle((done, failure) -> failure), Operation::tooLate)
+                .thenCompose(failure -> failure != null && Failures.cause(failure) instanceof StateFullException full
+                        ? CompletableFuture.failedFuture(new StateFullException(full.refusal()))
+                        : again.get());
+    }
+
     private CompletableFuture<Long> found(Operation<?> call) {
         return update(call, Optional.empty(), present -> present.isPresent() ? new Change.Keep() : next(format))
-                .thenApply(updated -> generation(updated.value().orElseThrow()))
-                .exceptionallyCompose(
-                        failure -> mayRepeat(call, failure) ? read(call) : CompletableFuture.failedFuture(failure));
+                .thenApply(updated -> generation(updated.value().orElseThrow()));
     }
 
     @Override
@@ -180,13 +207,15 @@ final class CacheGeneration extends EntryLines {
             isRetentionDue = false;
             return CompletableFuture.completedFuture(null);
         }
+        return alone(call, () -> writeRetention(call), () -> configure(call));
+    }
+
+    private CompletableFuture<Void> writeRetention(Operation<?> call) {
         return update(
                         call,
                         Optional.empty(),
                         present -> present.map(this::configured).orElseGet(Change.Keep::new))
-                .thenAccept(updated -> isRetentionDue = false)
-                .exceptionallyCompose(failure ->
-                        mayRepeat(call, failure) ? configure(call) : CompletableFuture.failedFuture(failure));
+                .thenAccept(updated -> isRetentionDue = false);
     }
 
     @Override

@@ -219,14 +219,14 @@ final class WriteThrough<K, V> {
         return !EntryFormat.isLoaded(present.value());
     }
 
-    private CompletableFuture<Updated> update(Bytes line, Updater updater) {
+    private CompletableFuture<Updated> update(Bytes line, Updater.Cleanup updater) {
         return parts.lines()
                 .ask(ownCall(), parts.update(line, updater), answer -> Refusals.expect(answer, Updated.class));
     }
 
     /** A started write is finished independently of the user's call, which may have timed out. */
     private Operation<?> ownCall() {
-        return parts.lines().begin(parts.config().timeout());
+        return parts.lines().begin(parts.config().timeout()).prepaid();
     }
 
     private CompletableFuture<Boolean> call(Operation<?> caller, StoreCall code) {

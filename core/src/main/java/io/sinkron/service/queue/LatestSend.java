@@ -2,6 +2,7 @@ package io.sinkron.service.queue;
 
 import io.sinkron.Answer;
 import io.sinkron.Bytes;
+import io.sinkron.ServiceKind;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.Durability;
 import io.sinkron.machine.cache.CacheAnswer;
@@ -103,6 +104,10 @@ final class LatestSend {
 
     /** Draws a ticket, and sends the message as a version. The stage ends with any answer of its last step. */
     CompletableFuture<Answer> asVersion(TicketOrder order) {
+        return call.holding(ServiceKind.QUEUES, message.sizeBytes(), () -> drawAndSend(order));
+    }
+
+    private CompletableFuture<Answer> drawAndSend(TicketOrder order) {
         CompletableFuture<VersionTicket> own = new CompletableFuture<>();
         // A call that has ended sends nothing, so later calls needn't wait for its ticket.
         var unused = call.end().whenComplete((id, failure) -> own.complete(VersionTicket.NONE));

@@ -299,4 +299,15 @@ class QueueBrokerLimitsTest {
             answerStore();
         }
     }
+
+    @Test
+    void acknowledgementsHaveRoomBeyondTheLimitsOfSends() {
+        start(options(3, 2, 9, 9, 9, 1_000));
+        for (int i = 0; i < 4; i++) {
+            call("q", enqueue(1));
+        }
+        long ack = call("q", new QueueRequest.Operate(new QueueOp.Ack(List.of("receipt"))));
+        answerStore();
+        assertInstanceOf(QueueAnswer.class, ended.get(ack));
+    }
 }

@@ -242,11 +242,33 @@ class ProposerTest {
     void callsAboveTheLimitAreRefused() {
         NodeLimits small = limits(2, 100);
         Proposer bounded = new Proposer(SELF, 1, small, leadership, 0);
+        LockCommand open = new LockCommand.OpenSession("s", 10_000, "", SELF);
         for (int i = 0; i < 2; i++) {
-            bounded.submit(new LockCommand.ReadGraph(), new Purpose.ClientCall(i, 0), SECOND, 0);
+            bounded.submit(open, new Purpose.ClientCall(i, 0), SECOND, 0);
         }
-        Optional<Refusal> third = bounded.submit(new LockCommand.ReadGraph(), new Purpose.ClientCall(3, 0), SECOND, 0);
+        Optional<Refusal> third = bounded.submit(open, new Purpose.ClientCall(3, 0), SECOND, 0);
         assertEquals(new Refusal.Overloaded("openCalls", 2), third.orElseThrow());
+        LockCommand close = new LockCommand.CloseSession("s");
+        for (int i = 4; i < 6; i++) {
+            assertEquals(Optional.empty(), bounded.submit(close, new Purpose.ClientCall(i, 0), SECOND, 0));
+        }
+        assertEquals(
+                Optional.of(new Refusal.Overloaded("openCalls", 4)),
+                bounded.submit(close, new Purpose.ClientCall(6, 0), SECOND, 0));
+    }
+
+    @Test
+    void whileAnswersGetFurtherOnlyOvertakenCommandsAreRepeated() {
+        leadership.isRemote = true;
+        for (int call = 1; call <= 3; call++) {
+            acquire(call, 0, 0);
+        }
+        assertEquals(List.of(1L, 2L, 3L), outbound());
+        proposer.answered(new CommandId(SELF, 1, 2));
+        proposer.resend(SECOND);
+        assertEquals(List.of(1L), outbound());
+        proposer.resend(2 * SECOND);
+        assertEquals(List.of(1L, 3L), outbound());
     }
 
     @Test

@@ -36,6 +36,8 @@ class ClientSharesTest {
         clients.forEach(
                 client -> load.opened(new ServedClient.OpenCall(client, 1, 1, 16 * MEBIBYTE, false, false, false)));
         assertTrue(load.refusal(first, OF_QUEUE).isPresent());
+        QueueRequest ack = new QueueRequest.Operate(new QueueOp.Ack(List.of("receipt")));
+        assertEquals(Optional.empty(), load.refusal(first, new ClientRequest.ToQueue("q", ack)));
         assertTrue(load.mayPropose(first));
         assertEquals(
                 Optional.empty(),

@@ -89,6 +89,10 @@ final class NodeMeters {
                 "lease.losses",
                 "Times that this node lost its lease and served nothing for a while",
                 at -> at.metrics().leaseLosses());
+        counter(
+                "calls.overloaded",
+                "Calls that were refused because of overload",
+                at -> at.metrics().overloaded());
         bytes(
                 "state.used",
                 "Heap that the replicated state occupies",

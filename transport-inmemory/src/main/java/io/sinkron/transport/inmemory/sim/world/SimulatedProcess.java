@@ -6,6 +6,7 @@ import io.sinkron.FindingCode;
 import io.sinkron.Metrics;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
+import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
 import io.sinkron.SinkronException;
 import io.sinkron.Subscription;
@@ -319,6 +320,12 @@ public final class SimulatedProcess {
         /** Not at once: an application that tries again without a pause must not keep the simulation busy. */
         private void refuse(Refusal refusal, Consumer<Answer> then) {
             platform.after(random.nextLong(mostRefusalNanos), () -> then.accept(refusal));
+        }
+
+        @Override
+        public void refused(ServiceKind service, Refusal.Overloaded refusal) {
+            meters.refused(refusal);
+            findings.overloaded(service, refusal);
         }
 
         @Override

@@ -35,15 +35,16 @@ public final class FindingInvariants implements WorldObserver {
     private static final long CALL_NANOS = Duration.ofSeconds(5).toNanos();
 
     /** The codes that explain a failing call, beside all critical ones. */
-    private static final Set<String> CAUSES =
-            Set.of("member-unreachable", "member-slow", "disk-slow", "disk-full", "state-filling", "state-full");
+    private static final Set<String> CAUSES = Set.of(
+            "member-unreachable", "member-slow", "disk-slow", "disk-full", "state-filling", "state-full", "overloaded");
 
-    /** The codes that tell of a past event, and stay for 15 minutes after it. */
+    /** The codes that tell of a past event, and stay for up to 15 minutes after it. */
     private static final Set<String> OF_THE_PAST = Set.of(
             "messages-dropped",
             "ids-forgotten",
             "queue-lost-writes",
             "lock-limit",
+            "overloaded",
             "run-once-refused",
             "job-failed",
             "job-lost-lock");

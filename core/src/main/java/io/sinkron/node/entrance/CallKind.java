@@ -1,0 +1,77 @@
+package io.sinkron.node.entrance;
+
+import io.sinkron.common.CacheKeys;
+import io.sinkron.machine.cache.CacheRequest;
+import io.sinkron.machine.cache.CacheRequest.Updater;
+import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.machine.queue.QueueRequest;
+import io.sinkron.machine.queue.RequestRules;
+import io.sinkron.node.Call;
+import org.jspecify.annotations.NullMarked;
+
+/** Classifies calls for admission control. Calls of one kind and one queue or cache cost about the same. */
+@NullMarked
+public enum CallKind {
+    /** An acquire, or the opening of a session. */
+    ACQUIRE("acquires"),
+    /** A send, or a change of its queue that must not overtake it, such as a purge. */
+    SEND("sends"),
+    READ("cache reads"),
+    WRITE("cache writes"),
+    /** The read of a cache's generation. Writes need it too, so it must not wait behind a flood of other reads. */
+    LOOKUP("cache lookups"),
+    /** A call that is never held back: it keeps or finishes earlier work, waits by design, or is an operator's. */
+    EXEMPT("other calls");
+
+    final String plural;
+
+    CallKind(String plural) {
+        this.plural = plural;
+    }
+
+    /** Returns the kind of a call. */
+    public static CallKind of(Call call) {
+        if (call instanceof Call.Replicate to) {
+            return to.command() instanceof LockCommand command && command.isNewWork() ? ACQUIRE : EXEMPT;
+        } else if (call instanceof Call.Queue to) {
+            QueueRequest request = to.request();
+            return request.isSettlement() || RequestRules.isHarmless(request) ? EXEMPT : SEND;
+        }
+        return call instanceof Call.Cache to ? of(unwrapped(to.request())) : EXEMPT;
+    }
+
+    private static CallKind of(CacheRequest request) {
+        if (CacheKeys.isGenerationKey(request.key())) {
+            return request instanceof CacheRequest.Get ? LOOKUP : EXEMPT;
+        } else if (request instanceof CacheRequest.Update update) {
+            return update.updater() instanceof Updater.Reserve || update.updater() instanceof Updater.Cleanup
+                    ? EXEMPT
+                    : WRITE;
+        } else if (request instanceof CacheRequest.Put || request instanceof CacheRequest.Delete) {
+            return WRITE;
+        }
+        return request instanceof CacheRequest.Get || request instanceof CacheRequest.GetOrMark ? READ : EXEMPT;
+    }
+
+    /** Whether a call keeps or ends a lock or a delivery, and so may overtake all other calls in a flood. */
+    public static boolean isUrgent(Call call) {
+        return call instanceof Call.KeepAlive
+                || (call instanceof Call.Queue to && to.request().isSettlement())
+                || (call instanceof Call.Replicate && of(call) == EXEMPT);
+    }
+
+    /** Returns the size of the messages or the value that a call carries. */
+    public static int payloadBytes(Call call) {
+        if (call instanceof Call.Queue to) {
+            return RequestRules.sizeBytes(to.request());
+        }
+        return call instanceof Call.Cache to && unwrapped(to.request()) instanceof CacheRequest.Put put
+                ? put.value().size()
+                : 0;
+    }
+
+    private static CacheRequest unwrapped(CacheRequest request) {
+        CacheRequest inner = request instanceof CacheRequest.Guarded guarded ? guarded.write() : request;
+        return inner instanceof CacheRequest.DirectPut direct ? direct.put() : inner;
+    }
+}

@@ -1,0 +1,106 @@
+package io.sinkron.transport.inmemory;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.CallOptions;
+import io.sinkron.Codec;
+import io.sinkron.Manual;
+import io.sinkron.Sinkron;
+import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.PutOptions;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.queue.Delivery;
+import io.sinkron.queue.Message;
+import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.QueueSettings;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A real thread makes asynchronous calls as fast as it can. */
+@Tag("slow")
+@Timeout(300)
+class FloodTest {
+    private static final Duration LONG = Duration.ofMinutes(1);
+    private static final int SECONDS = 8;
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void aPlainLoopCostsNoLockAndNoAcknowledgement(boolean isClient, boolean isSend) throws Exception {
+        try (TestCluster cluster = TestCluster.start(3)) {
+            Sinkron client = cluster.addClient("c1");
+            client.awaitReady(LONG);
+            Sinkron flooded = isClient ? client : cluster.node(cluster.memberOf("c1"));
+            MessageQueue<String> out = flooded.queue("out", Codec.utf8());
+            CoherentCache<String, String> cache = flooded.cache("c", Codec.utf8(), Codec.utf8());
+            MessageQueue<String> in = client.queue("in", Codec.utf8());
+            in.configure(QueueSettings.defaults().visibilityTimeout(LONG.multipliedBy(5)));
+            in.sendAll(Collections.nCopies(SECONDS, Message.of("work")));
+            List<Delivery<String>> deliveries = in.receive(SECONDS, LONG);
+            List<LockHandle> locks = new ArrayList<>();
+            for (int i = 0; i <= SECONDS; i++) {
+                locks.add(client.locks().lock("l" + i, LONG));
+            }
+
+            AtomicBoolean isOver = new AtomicBoolean();
+            AtomicLong good = new AtomicLong();
+            Message<String> message = Message.of("m").timeToLive(Duration.ofSeconds(1));
+            Thread loop = new Thread(() -> {
+                for (int i = 0; !isOver.get(); i = (i + 1) % 10_000) {
+                    CompletableFuture<?> call = isSend
+                            ? out.sendAsync(message, CallOptions.DEFAULT)
+                            : cache.putAsync("k" + i, "v", PutOptions.DEFAULT, CallOptions.DEFAULT);
+                    var unused = call.thenRun(good::incrementAndGet);
+                }
+            });
+            loop.start();
+            try {
+                for (int i = 0; i < SECONDS; i++) {
+                    Thread.sleep(1_000);
+                    assertTrue(deliveries.get(i).ackAsync().get());
+                    locks.get(i).closeAsync().get();
+                }
+                // The first calls have reached their deadlines by now, and useful work must go on all the same.
+                long goal = good.get() + 2_000;
+                while (good.get() < goal) {
+                    Thread.sleep(50);
+                }
+            } finally {
+                isOver.set(true);
+                loop.join();
+            }
+            assertTrue(locks.get(SECONDS).isValid());
+        }
+    }
+
+    @Test
+    void theManualsImportSendsAMillionMessagesAndReportsAFailure() throws Exception {
+        Class<?> recipe = Manual.load(Manual.block("docs/queues.md", "static void sendMany("));
+        try (Sinkron node = Sinkron.inMemory()) {
+            MessageQueue<String> queue = node.queue("q", Codec.utf8());
+            // The purges stand for the consumers, so that the messages needn't fit the heap.
+            Iterable<String> rows = () -> IntStream.rangeClosed(1, 1_000_000)
+                    .mapToObj(
+                            row -> row % 50_000 == 0 ? "purged " + node.queues().purge("q") : "m")
+                    .iterator();
+            Manual.call(recipe, "sendMany", queue, rows);
+            assertEquals(1_000_000, queue.stats().enqueued());
+            assertEquals(0, node.metrics().overloaded());
+            node.halt();
+            assertThrows(CompletionException.class, () -> Manual.call(recipe, "sendMany", queue, List.of("late")));
+        }
+    }
+}
