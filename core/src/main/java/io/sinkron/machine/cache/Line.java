@@ -189,7 +189,7 @@ final class Line extends Link<Line> {
         /** The place of that write-back in a backlog, null without a backlog. */
         WriteBackOrder.Place place;
         /** The line's part of the unsaved bytes, null before its first write. */
-        UnsavedBytes.Charge charge;
+        Charge charge;
         /** The value that a backup in flight carries, null for none. */
         MemoryValue backingUp;
         /** The node that holds the newest acknowledged backup, or will hold the one in flight; null for none. */

@@ -2,7 +2,6 @@ package io.sinkron.machine.cache;
 
 import io.sinkron.Refusal;
 import io.sinkron.common.CacheKeys;
-import io.sinkron.common.Timers;
 import io.sinkron.machine.cache.Line.Work;
 import io.sinkron.machine.cache.PendingCalls.PendingCall;
 import io.sinkron.spi.MemoryValue;
@@ -54,27 +53,6 @@ final class UnsavedBytes {
     private long growthBytes;
 
     private record Account(String cache, boolean isSmall) {}
-
-    /** The accounting of one line, from its first write until main memory has its last. */
-    static final class Charge {
-        private String cache = "";
-
-        /** The size of the value that main memory has. */
-        private long stored;
-
-        /** Whether the line is rewritten so often that it stays dirty. Waiting for it would be in vain. */
-        private boolean isHot;
-
-        /** The size of a write that may proceed, but still needs the line or its client's value. */
-        private long reserved;
-
-        /** The size of the largest write that waits. */
-        private long wanted;
-
-        private long urgentAtNanos;
-        private Timers.@Nullable Timer<Runnable> timer;
-        private long bytes;
-    }
 
     UnsavedBytes(Context context) {
         this.context = context;
