@@ -181,7 +181,7 @@ final class Admission {
     }
 
     /** Returns the value that a call writes; empty if there is none, or if it isn't known yet. */
-    private static Bytes value(PendingCall call) {
+    static Bytes value(PendingCall call) {
         if (call.request instanceof CacheRequest.Put put) {
             return put.value();
         } else if (call.request instanceof CacheRequest.Fulfil load) {

@@ -105,7 +105,7 @@ final class UnsavedBytes {
     /** Returns whether a write to an owned line must wait. {@link #finish} resumes the line. */
     boolean delays(Line line, PendingCall call) {
         Charge charge = chargeOf(line);
-        long size = expectedSize(line, call.request);
+        long size = expectedSize(line, call);
         charge.wanted = Math.max(charge.wanted, size);
         if (charge.timer == null) {
             if (size <= Math.max(charge.bytes, charge.reserved)
@@ -127,9 +127,9 @@ final class UnsavedBytes {
      * A client's put is an update whose limit is the value's size. Any other update may turn out to be a removal, which
      * must not wait for an external store that is full.
      */
-    private long expectedSize(Line line, CacheRequest request) {
-        if (!(request instanceof CacheRequest.Update update)) {
-            return Lender.value(request).size();
+    private long expectedSize(Line line, PendingCall call) {
+        if (!(call.request instanceof CacheRequest.Update update)) {
+            return Admission.value(call).size();
         } else if (update.maxValueBytes() < context.maxValueBytes) {
             return update.maxValueBytes();
         } else if (context.isMemoryExternal) {
