@@ -13,13 +13,14 @@
 
   <artifactId>sinkron-outbox</artifactId>
   <name>Sinkron outbox</name>
-  <description>A transactional outbox that sends messages from PostgreSQL, MariaDB or H2 to Sinkron's queues.</description>
+  <description>A transactional outbox that sends messages from PostgreSQL, MySQL, MariaDB or H2 to Sinkron's queues.</description>
 
   <properties>
     <test.forks>1</test.forks>
     <test.forks.slow>1</test.forks.slow>
     <h2.version>2.3.232</h2.version>
     <mariadb.version>3.5.11</mariadb.version>
+    <mysql.version>9.7.0</mysql.version>
   </properties>
 
   <dependencies>
@@ -71,6 +72,12 @@
       <groupId>org.mariadb.jdbc</groupId>
       <artifactId>mariadb-java-client</artifactId>
       <version>${mariadb.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.mysql</groupId>
+      <artifactId>mysql-connector-j</artifactId>
+      <version>${mysql.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

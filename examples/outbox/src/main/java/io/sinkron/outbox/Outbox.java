@@ -20,7 +20,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * A transactional outbox: messages are inserted into a table in your transaction, and a relay sends them once that has
- * committed. It supports PostgreSQL, MariaDB and H2. With Spring, inject the starter's {@code OutboxSender} instead.
+ * committed. It supports PostgreSQL, MySQL, MariaDB and H2. With Spring, use the starter's {@code OutboxSender}.
  *
  * <pre>{@code
  * OutboxRelay relay = Outbox.startRelay(node, dataSource);     // once in every instance
@@ -185,7 +185,7 @@ public final class Outbox {
      *
      * <p><b>Call this before any relay starts.</b> Otherwise a new message can be handled before a lost one of its
      * group. The script {@code io/sinkron/outbox/resend-DATABASE.sql} in the jar does the same. It is one {@code UPDATE}
-     * without a timeout of its own. In MariaDB, it blocks inserts into the outbox while it runs.
+     * without a timeout of its own. In MySQL and MariaDB, it blocks inserts into the outbox while it runs.
      *
      * <p>If several of these rows have the same deduplication id of yours, only the first is delivered, however far
      * apart they were added. So never reuse an id for another event, and set it as the business key too.

@@ -21,6 +21,7 @@ import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.release.Baselines;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -65,9 +66,13 @@ abstract class OutboxContract {
         this.dialect = dialect;
     }
 
+    TestDatabase newDatabase() throws IOException {
+        return new TestDatabase(dialect);
+    }
+
     @BeforeAll
     void start() throws Exception {
-        database = new TestDatabase(dialect);
+        database = newDatabase();
         node = Sinkron.inMemory();
     }
 

@@ -29,12 +29,19 @@ final class TestDatabase implements AutoCloseable {
     final HikariDataSource pool;
 
     TestDatabase(Dialect dialect) throws IOException {
+        this(
+                dialect,
+                switch (dialect) {
+                    case POSTGRESQL -> Postgres.database().url();
+                    case MARIADB -> InnoDbServer.MARIADB.database();
+                    case MYSQL -> InnoDbServer.MYSQL.database();
+                    case H2 -> "jdbc:h2:mem:" + UUID.randomUUID();
+                });
+    }
+
+    TestDatabase(Dialect dialect, String url) {
         this.dialect = dialect;
-        this.url = switch (dialect) {
-            case POSTGRESQL -> Postgres.database().url();
-            case MARIADB -> MariaDb.database();
-            case H2 -> "jdbc:h2:mem:" + UUID.randomUUID();
-        };
+        this.url = url;
         this.pool = newPool("+11:00");
     }
 
@@ -44,8 +51,7 @@ final class TestDatabase implements AutoCloseable {
         created.setMaximumPoolSize(3);
         created.setAutoCommit(false);
         created.setIsolateInternalQueries(true);
-        created.setConnectionInitSql(
-                (dialect == Dialect.MARIADB ? "SET time_zone = '" : "SET TIME ZONE '") + zone + "'");
+        created.setConnectionInitSql((dialect.isInnoDb() ? "SET time_zone = '" : "SET TIME ZONE '") + zone + "'");
         return created;
     }
 
