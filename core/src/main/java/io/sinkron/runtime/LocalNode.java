@@ -23,6 +23,11 @@ public interface LocalNode extends Port {
     /** The node's cache lines. */
     LineTable lines();
 
+    /** Returns whether the node has founded a cluster alone, and keeps its queues only in this process's memory. */
+    default boolean isLoneAndVolatile() {
+        return false;
+    }
+
     /** Returns the clients that it serves. */
     default List<ConnectedClient> clients() {
         return List.of();

@@ -74,6 +74,11 @@ public final class Clusters implements ClusterService {
         this.ring = Ring.of(View.EMPTY, options.ringSeed());
     }
 
+    /** See {@link LocalNode#isLoneAndVolatile}. */
+    public boolean isLoneAndVolatile() {
+        return node.isLoneAndVolatile();
+    }
+
     @Override
     public NodeId self() {
         return options.self();

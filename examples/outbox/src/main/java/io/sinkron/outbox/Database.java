@@ -57,6 +57,10 @@ record Database(DataSource source, int timeoutSeconds) {
         });
     }
 
+    Location locate() throws SQLException {
+        return borrow(Location::of);
+    }
+
     /** Runs a script of the jar, and returns how many rows its last statement has changed. */
     long runScript(String name, Function<String, String> edit) throws SQLException {
         return borrow((connection, dialect) -> {
@@ -122,6 +126,10 @@ record Database(DataSource source, int timeoutSeconds) {
             Dialect dialect = Dialect.of(connection);
             try (Undo isolation = preventDirtyReads(connection, dialect)) {
                 return work.run(connection, dialect);
+            } catch (SQLException failed) {
+                throw Location.isMissingTable(failed)
+                        ? Location.explain(failed, Location.of(connection, dialect))
+                        : failed;
             }
         }
     }

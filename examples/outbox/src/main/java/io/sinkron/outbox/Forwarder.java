@@ -39,6 +39,11 @@ final class Forwarder {
         CompletableFuture<?> send(String queue, List<Message<Bytes>> messages);
     }
 
+    /** Decides whether the rows that a step has just found may be sent. */
+    interface Permit {
+        boolean isGranted() throws SQLException;
+    }
+
     private record Batch(List<RowRef> refs, List<Message<Bytes>> messages) {}
 
     /** Slows the sends to a queue that has refused one. It is dropped when the queue has no waiting rows. */
@@ -79,14 +84,26 @@ final class Forwarder {
         return expired.get();
     }
 
-    /** Makes a step, and returns whether the next one should follow immediately. */
+    /** Lets the next step begin a pass, which then sees every row that has been committed so far. */
+    void rewind() {
+        cursor = "";
+    }
+
     boolean step() throws SQLException {
+        return step(() -> true);
+    }
+
+    /** Makes a step, and returns whether the next one should follow immediately. */
+    boolean step(Permit permit) throws SQLException {
         if (cursor.isEmpty()) {
             throttles.values().removeIf(throttle -> throttle.lastPass != pass);
             pass++;
             hasLeftRows = false;
         }
         List<RowRef> chosen = choose(table.waiting(cursor));
+        if (!chosen.isEmpty() && !permit.isGranted()) {
+            return false;
+        }
         send(toBatches(table.load(chosen)));
         return !cursor.isEmpty() || hasLeftRows;
     }

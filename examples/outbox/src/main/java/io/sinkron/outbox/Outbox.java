@@ -5,6 +5,7 @@ import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.common.Arguments;
 import io.sinkron.queue.Message;
+import io.sinkron.service.Clusters;
 import io.sinkron.service.DeferredMessages;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -137,9 +138,14 @@ public final class Outbox {
      * @throws BadRequestException if the retention is out of range
      */
     public static OutboxRelay startRelay(Sinkron node, DataSource database, Duration retention) {
+        return startRelay(node, database, retention, false);
+    }
+
+    static OutboxRelay startRelay(Sinkron node, DataSource database, Duration retention, boolean allowSingleNode) {
         Objects.requireNonNull(database, "database");
         Arguments.millis("retention", retention, 0, MAX_RETENTION.toMillis());
-        return OutboxRelay.start(node, new Database(database, TIMEOUT_SECONDS), retention);
+        boolean isLone = !allowSingleNode && node.cluster() instanceof Clusters cluster && cluster.isLoneAndVolatile();
+        return OutboxRelay.start(node, new Database(database, TIMEOUT_SECONDS), retention, isLone);
     }
 
     /**
@@ -189,6 +195,9 @@ public final class Outbox {
      *
      * <p>If several of these rows have the same deduplication id of yours, only the first is delivered, however far
      * apart they were added. So never reuse an id for another event, and set it as the business key too.
+     *
+     * <p>This is only one step of a restore; see "After a restore" in {@code docs/backup.md}. In particular, give the
+     * queues a {@code maxBytes} first, because a large resend can fill the cluster.
      *
      * @param database the database
      * @param since the time of the backup, minus the longest time that a message spends in its queue

@@ -12,6 +12,11 @@ final class Timer {
         return System.nanoTime() - dueNanos >= 0;
     }
 
+    /** Returns the time until the timer is due, but at least a millisecond, so that it can serve as a timeout. */
+    Duration remaining() {
+        return Duration.ofNanos(Math.max(1_000_000, dueNanos - System.nanoTime()));
+    }
+
     void set(Duration delay) {
         dueNanos = System.nanoTime() + delay.toNanos();
     }

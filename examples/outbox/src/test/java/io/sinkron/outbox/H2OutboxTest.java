@@ -1,15 +1,98 @@
 package io.sinkron.outbox;
 
+import static io.sinkron.outbox.TestDatabase.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Sinkron;
+import io.sinkron.transport.inmemory.TestCluster;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class H2OutboxTest extends OutboxContract {
     H2OutboxTest() {
         super(Dialect.H2);
+    }
+
+    @Test
+    void onlyASampleOfTheCommitsCostsAnotherStatement() throws Exception {
+        AtomicInteger moments = new AtomicInteger();
+        ManagedOutbox outbox = new ManagedOutbox(database.pool);
+        for (int i = 0; i < 100; i++) {
+            commit(outbox, database.watched(moments::incrementAndGet));
+        }
+        assertTrue(moments.get() / 2 < 115, moments::toString);
+    }
+
+    @Test
+    void aReplicaBehindTheSameUrlHasTheSameOutboxButAnotherServerDoesNot() {
+        Location written = new Location("proxy", "primary", "shop", "");
+        assertTrue(written.isSameOutbox(new Location("proxy", "replica", "shop", "")));
+        assertFalse(written.isSameOutbox(new Location("elsewhere", "other", "shop", "")));
+    }
+
+    @Test
+    @Tag("slow")
+    void aSingleNodeSucceedsAClusterIfItIsDurableOrAllowed(@TempDir Path directory) throws Exception {
+        try (TestCluster cluster = TestCluster.start(2);
+                Sinkron durable =
+                        Sinkron.builder().node("n1").dataDirectory(directory).start()) {
+            for (Sinkron each : List.of(cluster.addClient("client"), cluster.node("n1"), durable, node)) {
+                database.add(name, "paid");
+                try (OutboxRelay relay =
+                        Outbox.startRelay(each, database.pool, Duration.ofDays(1), each.equals(node))) {
+                    await("the row is sent", () -> relay.sent() == 1);
+                }
+                assertFalse(new Lease(new Database(database.pool, 20), "ide", true).hold());
+            }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void commitsWakeTheRelayAtABoundedRate() {
+        AtomicInteger idle = new AtomicInteger();
+        AtomicInteger woken = new AtomicInteger();
+        for (AtomicInteger moments : List.of(idle, woken)) {
+            ManagedOutbox outbox = new ManagedOutbox(database.watched(moments::incrementAndGet));
+            long began = System.nanoTime();
+            OutboxRelay relay = outbox.startRelay(node, Duration.ofDays(1), false);
+            try (relay) {
+                for (int i = 0; i < 2_000; i++) {
+                    LockSupport.parkNanos(1_000_000);
+                    if (moments.equals(woken)) {
+                        outbox.committed();
+                    }
+                }
+            }
+            long polls = (System.nanoTime() - began) / (moments.equals(woken) ? 25_000_000 : 200_000_000);
+            assertTrue(moments.get() / 2 <= polls + 15, moments::toString);
+        }
+        assertTrue(woken.get() > 2 * idle.get(), woken + " against " + idle);
+    }
+
+    @Test
+    @Tag("slow")
+    void theLastPassEndsAlthoughRowsKeepComing() throws Exception {
+        DataSource busy = database.watched(() -> {
+            database.execute(
+                    "INSERT INTO sinkron_outbox (queue, body) SELECT '" + name + "', 'x' FROM system_range(1, 200)");
+            return null;
+        });
+        OutboxRelay relay = Outbox.startRelay(node, busy);
+        await("the relay sends", () -> relay.sent() > 0);
+        relay.close();
+        await("the relay has stopped", () -> relay.status().isEmpty());
+        assertFalse(relay.isActive());
+        assertTrue(database.count("waiting") > 0);
     }
 
     @Test

@@ -394,6 +394,119 @@ abstract class OutboxContract {
     }
 
     @Test
+    void aLoneRelayYieldsToAClusterUntilTheLeaseIsDeleted() throws Exception {
+        Lease cluster = new Lease(new Database(database.pool, 20), "shop");
+        try (Warnings warnings = new Warnings(Lease.class)) {
+            try (OutboxRelay lone = Outbox.startRelay(node, database.pool)) {
+                await("the lone relay is active", lone::isActive);
+                assertTrue(cluster.hold());
+                database.add(name, "for the cluster");
+                await("the lone relay has noticed", () -> !lone.isActive());
+                cluster.release();
+            }
+            assertEquals(1, warnings.lines.size());
+            assertTrue(warnings.lines.get(0).endsWith("DELETE FROM sinkron_outbox_lease"));
+        }
+        assertEquals(List.of(), drain(name));
+
+        database.execute("DELETE FROM sinkron_outbox_lease");
+        Outbox.startRelay(node, database.pool).close();
+        assertEquals(List.of("for the cluster"), drain(name));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRelayWithoutAKindIsSucceededButNotDisplaced(boolean isLone) throws Exception {
+        database.execute("INSERT INTO sinkron_outbox_lease VALUES (1, 'lone/" + UUID.randomUUID() + "', "
+                + dialect.nowPlus(Duration.ofSeconds(15)) + ")");
+        Lease lease = new Lease(new Database(database.pool, 20), "cluster", isLone);
+        assertFalse(lease.holdNow());
+        database.age(Duration.ofSeconds(15));
+        assertTrue(lease.holdNow());
+    }
+
+    @Test
+    void aClosingRelaySendsTheLastMessagesUnlessAnotherIsActive() throws Exception {
+        Lease other = new Lease(new Database(database.pool, 20), "other", true);
+        assertTrue(other.hold());
+        database.add(name, bodies(3));
+        try (OutboxRelay standby = Outbox.startRelay(node, database.pool)) {
+            await("the relay runs", () -> standby.status().isPresent());
+            Outbox.startRelay(node, database.pool).close();
+            assertEquals(List.of(), drain(name));
+            other.release();
+        }
+        assertEquals(List.of(bodies(3)), drain(name));
+        assertTrue(other.holdNow());
+    }
+
+    @Test
+    void aTenantsSchemaIsNamedIfItLacksTheTablesOrARelay() throws Exception {
+        String schema = "tenant_" + name.substring(0, 8);
+        database.execute("CREATE SCHEMA " + schema);
+        try (HikariDataSource tenant = database.newPool("+00:00")) {
+            tenant.setConnectionInitSql(
+                    dialect.isInnoDb()
+                            ? "USE " + schema
+                            : (dialect == Dialect.H2 ? "SET SCHEMA " : "SET search_path = ") + schema);
+            ManagedOutbox outbox = new ManagedOutbox(database.pool);
+            List<SQLException> failures = new ArrayList<>();
+            failures.add(assertThrows(SQLException.class, () -> Outbox.status(tenant)));
+            for (int i = 0; i < 3; i++) {
+                failures.add(assertThrows(SQLException.class, () -> commit(outbox, tenant)));
+            }
+            for (SQLException failure : failures) {
+                String text = failure.getMessage().toLowerCase(Locale.ROOT);
+                assertTrue(text.contains(schema) && text.contains("spring.datasource.hikari.schema"), text);
+            }
+
+            Outbox.createTables(tenant);
+            assertEquals(List.of(), warningsOfCommitsTo(database.pool));
+            List<String> warnings = warningsOfCommitsTo(tenant);
+            assertEquals(1, warnings.size());
+            assertTrue(warnings.get(0).toLowerCase(Locale.ROOT).contains(schema), warnings::toString);
+            Warnings later = new Warnings(ManagedOutbox.class);
+            try (later;
+                    OutboxRelay own = Outbox.startRelay(node, tenant)) {
+                OutboxRelay relay = outbox.startRelay(node, Duration.ofDays(1), false);
+                try (relay) {
+                    // A relay has answered by the time that it sends the message after the checked one.
+                    for (int i = 0; i < 2; i++) {
+                        commit(outbox, tenant);
+                        commit(outbox, database.pool);
+                        database.awaitSent();
+                        await(
+                                "the tenant's rows are sent",
+                                () -> own.isActive() && Outbox.status(tenant).waiting() == 0);
+                    }
+                }
+                commit(new ManagedOutbox(database.pool), database.pool);
+            }
+            assertEquals(List.of(), later.lines, "neither with a relay for the tenant, nor with a disabled one");
+        }
+    }
+
+    /** Returns the warnings of a sender whose relay reads the default schema. */
+    List<String> warningsOfCommitsTo(DataSource target) throws SQLException {
+        ManagedOutbox outbox = new ManagedOutbox(database.pool);
+        OutboxRelay relay = outbox.startRelay(node, Duration.ofDays(1), false);
+        try (Warnings warnings = new Warnings(ManagedOutbox.class);
+                relay) {
+            commit(outbox, target);
+            commit(outbox, target);
+            return warnings.lines;
+        }
+    }
+
+    void commit(ManagedOutbox outbox, DataSource target) throws SQLException {
+        try (Connection connection = target.getConnection()) {
+            outbox.addAll(connection, List.of(new OutboxMessage(name, Message.of(Bytes.wrap(new byte[1])))));
+            connection.commit();
+        }
+        outbox.committed();
+    }
+
+    @Test
     void theManualsRelaySendsPrunesAndReportsMeters() throws Exception {
         database.add(name, "pruned");
         forward();

@@ -40,6 +40,16 @@ class PostgresOutboxTest extends ServerContract {
         assertEquals(List.of(bodies(10)), drain(name));
     }
 
+    @Test
+    void tenantsCanShareAnOutboxThroughTheirSearchPaths() throws SQLException {
+        database.execute("CREATE SCHEMA acme");
+        try (HikariDataSource tenant = database.newPool("+00:00")) {
+            tenant.setConnectionInitSql("SET search_path = acme, public");
+            assertEquals(List.of(), warningsOfCommitsTo(tenant));
+        }
+        assertEquals(2, drain(name).size());
+    }
+
     @Override
     String series(int rows) {
         return "generate_series(1, " + rows + ")";

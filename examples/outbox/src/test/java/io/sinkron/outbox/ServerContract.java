@@ -150,6 +150,17 @@ abstract class ServerContract extends OutboxContract {
     }
 
     @Test
+    void aSenderWarnsOfAnotherDatabaseButNotOfAnotherUrl() throws Exception {
+        try (TestDatabase other = newDatabase();
+                HikariDataSource alias = database.newPool("+00:00")) {
+            Outbox.createTables(other.pool);
+            assertEquals(1, warningsOfCommitsTo(other.pool).size());
+            alias.setJdbcUrl(database.url + "&connectTimeout=50000");
+            assertEquals(List.of(), warningsOfCommitsTo(alias));
+        }
+    }
+
+    @Test
     void aCopyAfterTheDeduplicationWindowHasTheSameBusinessKey() throws Exception {
         queue(name).reconfigure(settings -> settings.deduplicationWindow(Duration.ofSeconds(1)));
         database.add(name, "paid");

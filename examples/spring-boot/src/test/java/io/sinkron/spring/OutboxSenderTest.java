@@ -3,6 +3,7 @@ package io.sinkron.spring;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NESTED;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRED;
@@ -53,6 +54,7 @@ import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
@@ -335,6 +337,45 @@ class OutboxSenderTest {
                 assertEquals(off.contains("relay"), without.containsBean("sinkronOutboxSender"));
                 assertFalse(without.containsBean("sinkronOutboxMetrics"));
             }
+        }
+    }
+
+    @Test
+    void aLoneNodeSucceedsAClustersRelayOnlyWithAllowSingleNode() throws Exception {
+        Postgres shared = Postgres.database();
+        DataSource source = new DriverManagerDataSource(shared.url());
+        Outbox.createTables(source);
+        shared.execute("INSERT INTO sinkron_outbox_lease VALUES (1, 'shop/1/cluster', now())");
+        for (boolean isAllowed : List.of(false, true)) {
+            var jdbc = new DataSourceTransactionManager(source);
+            try (var batch = Apps.start(source, jdbc, WithOutbox.class, "sinkron.allow-single-node=" + isAllowed)) {
+                run(
+                        jdbc,
+                        PROPAGATION_REQUIRED,
+                        status -> batch.getBean(OutboxSender.class).send("events", "a"));
+            }
+            assertEquals(isAllowed ? 2 : 0, shared.number("SELECT count(finished_at) FROM sinkron_outbox"));
+        }
+    }
+
+    @Test
+    void aCommitNamesASchemaWithoutTablesAndWarnsOfOneWithoutARelay() throws Exception {
+        database.execute("CREATE SCHEMA acme");
+        var jdbc = new DataSourceTransactionManager(pool);
+        try (var tenants = Apps.start(node, pool, jdbc, WithOutbox.class);
+                Logs logs = new Logs("io.sinkron.outbox")) {
+            Consumer<TransactionStatus> order = status -> {
+                new JdbcTemplate(pool).execute("SET LOCAL search_path = acme");
+                tenants.getBean(OutboxSender.class).send("events", "a");
+            };
+            var failure = assertThrows(BadSqlGrammarException.class, () -> run(jdbc, PROPAGATION_REQUIRED, order));
+            assertTrue(failure.getMostSpecificCause().getMessage().contains("the schema 'acme'"));
+
+            Outbox.createTables(new DriverManagerDataSource(database.url() + "&currentSchema=acme"));
+            run(jdbc, PROPAGATION_REQUIRED, order);
+            Apps.await(
+                    "the sender warns",
+                    () -> logs.with("WARN No relay", "'acme'").size() == 1);
         }
     }
 

@@ -1,0 +1,78 @@
+package io.sinkron.outbox;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLSyntaxErrorException;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where a connection looks for the outbox's tables.
+ *
+ * @param url the connection's URL, which may contain a password
+ * @param server identifies the running server
+ * @param table identifies the outbox within that server
+ * @param description names the database and the schemas that are searched
+ */
+@NullMarked
+record Location(String url, String server, String table, String description) {
+    /** The SQL states of PostgreSQL, of MySQL and MariaDB, and H2's additional two. */
+    private static final Set<String> MISSING_TABLE = Set.of("42P01", "42S02", "42S03", "42S04");
+
+    /** Makes one round trip, which reads no table and works even if the outbox doesn't exist. */
+    static Location of(Connection connection, Dialect dialect) throws SQLException {
+        String query = switch (dialect) {
+            // Different search paths can lead to the same table.
+            case POSTGRESQL -> """
+                    SELECT extract(epoch FROM pg_postmaster_start_time()), current_database(),
+                        to_regclass('sinkron_outbox')::oid, array_to_string(current_schemas(false), ', ')""";
+            case MARIADB, MYSQL -> "SELECT concat(@@hostname, ':', @@port), database(), '', NULL";
+            case H2 -> "SELECT database_path(), current_catalog, current_schema, current_schema";
+        };
+        try (PreparedStatement statement = connection.prepareStatement(query);
+                ResultSet row = statement.executeQuery()) {
+            row.next();
+            String database = row.getString(2);
+            String schemas = row.getString(4);
+            return new Location(
+                    urlOf(connection),
+                    Objects.toString(row.getString(1)),
+                    database + "/" + row.getString(3),
+                    (schemas == null ? "" : "the schema '" + schemas + "' of ") + "the database '" + database + "'");
+        }
+    }
+
+    static String urlOf(Connection connection) throws SQLException {
+        return Objects.toString(connection.getMetaData().getURL());
+    }
+
+    /** A server can have several URLs, and a proxy behind one URL can pass a query to a read replica. */
+    boolean isSameOutbox(@Nullable Location other) {
+        return other != null && table.equals(other.table) && (url.equals(other.url) || server.equals(other.server));
+    }
+
+    static boolean isMissingTable(SQLException failure) {
+        return MISSING_TABLE.contains(String.valueOf(failure.getSQLState()));
+    }
+
+    /** Adds the remedy to the driver's error. The result has no cause, because many logs show only the root cause. */
+    static SQLException explain(SQLException missingTable, @Nullable Location searched) {
+        SQLException explained = new SQLSyntaxErrorException(
+                "The outbox's tables are missing from " + Objects.toString(searched, "the connection's default schema")
+                        + ". Create them there, or select their schema with spring.datasource.hikari.schema (in MySQL"
+                        + " and MariaDB, with the JDBC URL). Hibernate's default_schema doesn't apply to the outbox",
+                missingTable.getSQLState(),
+                missingTable.getErrorCode());
+        explained.addSuppressed(missingTable);
+        return explained;
+    }
+
+    @Override
+    public String toString() {
+        return description;
+    }
+}

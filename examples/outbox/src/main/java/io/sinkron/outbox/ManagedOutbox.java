@@ -1,0 +1,124 @@
+package io.sinkron.outbox;
+
+import io.sinkron.Sinkron;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import javax.sql.DataSource;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Connects the Spring Boot starter's inserts to its relay: a commit wakes the relay, and a sample of the inserts checks
+ * that some relay of this process reads their table. Not for applications. Thread-safe.
+ *
+ * @hidden
+ */
+@NullMarked
+public final class ManagedOutbox {
+    private static final Logger LOG = LoggerFactory.getLogger(ManagedOutbox.class);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
+
+    /** Further URLs share one sampler. */
+    private static final int MAX_URLS = 1_000;
+
+    private final DataSource database;
+    private final Map<String, Sampler> samplers = new HashMap<>();
+    private volatile @Nullable OutboxRelay relay;
+
+    /**
+     * Chooses the inserts to check among those with one JDBC URL. A connection's schema can change at any time, and only
+     * a round trip reveals it. So it checks inserts 1, 2, 4, 8 and so on, and otherwise one in ten seconds.
+     */
+    private static final class Sampler {
+        private final Timer nextCheck = new Timer();
+        private final Timer nextWarning = new Timer();
+        private long inserts;
+
+        synchronized boolean takesNext() {
+            inserts++;
+            return nextCheck.tryRestart(CHECK_INTERVAL) || Long.bitCount(inserts) == 1;
+        }
+
+        synchronized void restart() {
+            inserts = 0;
+        }
+
+        synchronized void warn(Location unread) {
+            if (nextWarning.tryRestart(WARNING_INTERVAL)) {
+                LOG.warn(
+                        "No relay of this process reads the outbox in {}, and the meters don't count its messages."
+                                + " Unless another process sends them, call Outbox.startRelay with a data source for it",
+                        unread);
+            }
+        }
+    }
+
+    /**
+     * Creates an outbox without a relay.
+     *
+     * @param database the data source of the transaction manager
+     */
+    public ManagedOutbox(DataSource database) {
+        this.database = database;
+    }
+
+    /**
+     * Starts the relay, as {@link Outbox#startRelay(Sinkron, DataSource, Duration)} does.
+     *
+     * @param node a member or a client
+     * @param retention how long sent and expired rows are kept
+     * @param allowSingleNode whether the node counts as a cluster even if it runs alone and in memory
+     * @return the relay
+     */
+    public OutboxRelay startRelay(Sinkron node, Duration retention, boolean allowSingleNode) {
+        OutboxRelay started = Outbox.startRelay(node, database, retention, allowSingleNode);
+        relay = started;
+        return started;
+    }
+
+    /**
+     * Adds messages, as {@link Outbox#addAll} does.
+     *
+     * @param transaction the transaction's connection
+     * @param messages the messages
+     * @throws SQLException if a statement fails
+     */
+    public void addAll(Connection transaction, List<OutboxMessage> messages) throws SQLException {
+        Sampler sampler = samplerOf(Location.urlOf(transaction));
+        Dialect dialect = Dialect.find(transaction);
+        // After a failed insert, PostgreSQL would refuse this query.
+        Location location = dialect != null && sampler.takesNext() ? Location.of(transaction, dialect) : null;
+        try {
+            Outbox.addAll(transaction, messages);
+        } catch (SQLException failed) {
+            if (!Location.isMissingTable(failed)) {
+                throw failed;
+            }
+            sampler.restart();
+            throw Location.explain(failed, location);
+        }
+        if (location != null && relay != null) {
+            RelayLocation.ifUnread(location, () -> sampler.warn(location));
+        }
+    }
+
+    /** Wakes the relay, if there is one, after a transaction with messages has committed. */
+    public void committed() {
+        OutboxRelay started = relay;
+        if (started != null) {
+            started.wake();
+        }
+    }
+
+    private synchronized Sampler samplerOf(String url) {
+        boolean fits = samplers.size() < MAX_URLS || samplers.containsKey(url);
+        return samplers.computeIfAbsent(fits ? url : "", absent -> new Sampler());
+    }
+}
