@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
  * @hidden
  */
 @NullMarked
+@SuppressWarnings("InvalidBlockTag") // Javadoc allows @hidden on a type
 public final class ManagedOutbox {
     private static final Logger LOG = LoggerFactory.getLogger(ManagedOutbox.class);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);

@@ -56,7 +56,10 @@ class CoroutinesIT {
                     payments: 20
                     retried flow: NotHolderException, 100
                     failing flows: [[a, b, bad row]]
-                    rolled-back loads: [old, old]""", String.join("\n", app.said("RESULT")));
+                    rolled-back loads: [old, old]
+                    inner timeouts of the function: [101, 102]
+                    inner timeouts of the flow: [101, 102]
+                    inner timeouts of the operator: [101, 102]""", String.join("\n", app.said("RESULT")));
         }
     }
 }

@@ -25,6 +25,9 @@ import org.springframework.scheduling.annotation.Scheduled
 import org.springframework.transaction.annotation.EnableTransactionManagement
 import org.springframework.transaction.annotation.Propagation
 import org.springframework.transaction.annotation.Transactional
+import org.springframework.transaction.reactive.TransactionalOperator
+import org.springframework.transaction.reactive.executeAndAwait
+import org.springframework.transaction.support.DefaultTransactionDefinition
 import reactor.core.publisher.Flux
 import reactor.core.publisher.Mono
 
@@ -71,6 +74,7 @@ open class Advised {
     @Transactional("reactive") open suspend fun inTransaction(work: Work) = work()
     @Transactional("reactive") open fun <T> flowInTransaction(values: Flow<T>) = values
     @Transactional("reactive", propagation = Propagation.REQUIRES_NEW) open fun monoInNewTransaction(work: Mono<Void>) = work
+    @Transactional("reactive", propagation = Propagation.REQUIRES_NEW) open suspend fun inNewTransaction(work: Work) = work()
     @Transactional("reactive", propagation = Propagation.SUPPORTS) open fun monoSupporting(work: Mono<Void>) = work
     @Transactional("reactive", propagation = Propagation.NOT_SUPPORTED) open suspend fun outsideTransaction(work: Work) = work()
     @WithLock("a") open fun lockedMono(work: Mono<Void>) = work
@@ -156,6 +160,44 @@ private class Scenarios(private val app: ApplicationContext) {
             runCatching { bean.inTransaction { error(bean.price("new") + bean.priceOnce("new")) } }
             listOf(bean.price("old"), bean.priceOnce("old"))
         }
+
+        // These come last, because Spring leaks the inner connections.
+        val manager = app.getBean<R2dbcTransactionManager>()
+        val requiresNew = TransactionalOperator.create(manager, DefaultTransactionDefinition(Propagation.REQUIRES_NEW.value()))
+        mapOf<String, suspend (Work) -> Unit>(
+            "function" to { bean.inBoth(it) },
+            "flow" to { bean.flowInBoth(it.asFlow()).collect() },
+            "operator" to { work -> TransactionalOperator.create(manager).executeAndAwait { bean.locked("a", work) } },
+        ).forEach { (name, outer) ->
+            show("inner timeouts of the $name") {
+                listOf(
+                    innerTimeout(outer) { bean.inNewTransaction(it) },
+                    innerTimeout(outer) { work -> requiresNew.executeAndAwait { work() } },
+                )
+            }
+        }
+    }
+
+    /** Adds a cent, and gives up on a blocked inner transaction. Returns what the next holder of the lock reads. */
+    private suspend fun innerTimeout(outer: suspend (Work) -> Unit, inner: suspend (Work) -> Unit): Long? {
+        var seen: Long? = null
+        until { connections("wait_event_type = 'Lock'") == 0 }
+        jdbc.dataSource!!.connection.use { other ->
+            other.createStatement().execute("SELECT pg_advisory_lock(2)")
+            coroutineScope {
+                val next = launch(start = CoroutineStart.LAZY) { bean.locked("a") { seen = balance() } }
+                outer {
+                    next.start()
+                    r2dbc.sql("UPDATE account SET cents = cents + 1").then().awaitSingleOrNull()
+                    coroutineScope {
+                        val call = launch { inner { r2dbc.sql("SELECT pg_advisory_xact_lock(2)").then().awaitSingleOrNull() } }
+                        until { connections("wait_event_type = 'Lock'") == 1 }
+                        call.cancel()
+                    }
+                }
+            }
+        }
+        return seen
     }
 
     private fun show(name: String, scenario: suspend CoroutineScope.() -> Any?) = runBlocking(Dispatchers.Default) {

@@ -141,6 +141,13 @@ public final class ReactiveTransaction {
                         .toFuture();
     }
 
+    /** Ends this transaction unless it has ended. Its outcome is unknown, so the caches evict what it has written. */
+    synchronized void abandon() {
+        if (!hasEnded) {
+            var unused = end(false);
+        }
+    }
+
     private CompletableFuture<Void> correct(CompletableFuture<?> written, List<Participant> caches) {
         return written.handle((done, failure) -> true)
                 .thenCompose(done -> all(caches, cache -> cache.prepare(commitNanos)))

@@ -37,9 +37,7 @@ final class Suspensions {
     static Runnable onCancel(TransactionContext springs) {
         int outside = find(springs).map(found -> found.suspended.size()).orElse(0);
         return () -> find(springs)
-                .ifPresent(found -> found.suspended.stream().skip(outside).forEach(transaction -> {
-                    var unused = transaction.end(false);
-                }));
+                .ifPresent(found -> found.suspended.stream().skip(outside).forEach(ReactiveTransaction::abandon));
     }
 
     private static Optional<Suspensions> find(TransactionContext springs) {

@@ -6,7 +6,9 @@ import static org.springframework.transaction.TransactionDefinition.PROPAGATION_
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRES_NEW;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_SUPPORTS;
 
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.reactive.TransactionContext;
@@ -31,7 +33,7 @@ final class TransactionalCall {
     }
 
     /** All calls share one key, because some applications log each key of the context as a field. */
-    private record Note(TransactionalCall call, Caller caller) {}
+    private record Note(TransactionalCall call, Caller caller, AtomicReference<Runnable> atEnd) {}
 
     private volatile boolean isBlocking;
 
@@ -46,9 +48,20 @@ final class TransactionalCall {
         if (isBlocking) {
             return result;
         } else if (result instanceof Mono<?> one) {
-            return one.contextWrite(this::noteCaller);
+            return Mono.deferContextual(context -> one.doOnTerminate(() -> end(context)))
+                    .contextWrite(this::noteCaller);
         }
-        return result instanceof Flux<?> many ? many.contextWrite(this::noteCaller) : result;
+        return result instanceof Flux<?> many
+                ? Flux.deferContextual(context -> many.doOnTerminate(() -> end(context)))
+                        .contextWrite(this::noteCaller)
+                : result;
+    }
+
+    /** Spring's advice has ended. It abandons a transaction whose inner one was cancelled before it had begun. */
+    private static void end(ContextView context) {
+        if (springs(context).isEmpty()) {
+            Objects.requireNonNull(context.get(Note.class).atEnd().get()).run();
+        }
     }
 
     private Context noteCaller(Context context) {
@@ -56,7 +69,11 @@ final class TransactionalCall {
                 .filter(TransactionContext::isActualTransactionActive)
                 .isPresent();
         return context.put(
-                Note.class, new Note(this, isInTransaction ? Caller.IN_TRANSACTION : Caller.WITHOUT_TRANSACTION));
+                Note.class,
+                new Note(
+                        this,
+                        isInTransaction ? Caller.IN_TRANSACTION : Caller.WITHOUT_TRANSACTION,
+                        new AtomicReference<>(() -> {})));
     }
 
     /**
@@ -77,21 +94,24 @@ final class TransactionalCall {
 
     /**
      * Returns the step for a cancel. It does nothing if the call has joined a transaction, because Spring can still
-     * commit that one, which must therefore keep its locks.
+     * commit that one, which must therefore keep its locks. The outermost call also makes this step when it ends.
      */
     Runnable onCancel(ContextView context, int propagation) {
         boolean isOwner = propagation == PROPAGATION_REQUIRES_NEW || caller(context) == Caller.WITHOUT_TRANSACTION;
-        return springs(context)
+        Runnable step = springs(context)
                 .filter(found -> isOwner)
                 .map(Suspensions::onCancel)
                 .orElse(() -> {});
+        note(context).ifPresent(note -> note.atEnd().set(step));
+        return step;
     }
 
     private Caller caller(ContextView context) {
-        return context.<Note>getOrEmpty(Note.class)
-                .filter(note -> note.call().equals(this))
-                .map(Note::caller)
-                .orElse(Caller.UNKNOWN);
+        return note(context).map(Note::caller).orElse(Caller.UNKNOWN);
+    }
+
+    private Optional<Note> note(ContextView context) {
+        return context.<Note>getOrEmpty(Note.class).filter(note -> note.call().equals(this));
     }
 
     private static Optional<TransactionContext> springs(ContextView context) {

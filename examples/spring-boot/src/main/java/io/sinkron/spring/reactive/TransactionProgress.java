@@ -1,0 +1,139 @@
+package io.sinkron.spring.reactive;
+
+import static org.springframework.transaction.reactive.TransactionSynchronization.STATUS_COMMITTED;
+
+import java.lang.ref.WeakReference;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.WeakHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.reactive.GenericReactiveTransaction;
+import org.springframework.transaction.reactive.TransactionContext;
+import org.springframework.transaction.support.ResourceHolder;
+import org.springframework.util.ReflectionUtils;
+import reactor.core.publisher.Flux;
+
+/**
+ * Follows one of Spring's reactive transactions by its own status, which stays reliable when its synchronizations don't.
+ *
+ * <p>After the cancel of an inner {@code REQUIRES_NEW} call, the outer transaction continues while the inner one rolls
+ * back. Each reports its end to the synchronizations that their shared context has at that moment. So a synchronization
+ * may hear of another transaction's end, or of none.
+ *
+ * <p>A listener of the manager sees each status, including those of a {@code TransactionalOperator}, but no context. The
+ * link between the two is the connection's holder: a resource of the context, and a field of the manager's private
+ * transaction object. Thread-safe.
+ */
+@NullMarked
+final class TransactionProgress {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    private static final AtomicLong COUNT = new AtomicLong();
+
+    /** Each transaction's keys are its status and its resource holder. */
+    private static final Map<Object, TransactionProgress> ALL = Collections.synchronizedMap(new WeakHashMap<>());
+
+    private final long number = COUNT.incrementAndGet();
+    private final WeakReference<TransactionExecution> status;
+    private volatile @Nullable ReactiveTransaction followed;
+    private volatile boolean isCommitting;
+    private volatile boolean isRollingBack;
+
+    private TransactionProgress(TransactionExecution status) {
+        this.status = new WeakReference<>(status);
+    }
+
+    static TransactionExecutionListener listener() {
+        return new Listener();
+    }
+
+    /** Returns the progress of a context's innermost transaction; null if its manager is no bean, or has no holder. */
+    static @Nullable TransactionProgress of(TransactionContext springs) {
+        return Stream.of(springs.getResources().values().toArray())
+                .map(ALL::get)
+                .filter(Objects::nonNull)
+                .max(Comparator.comparingLong(progress -> progress.number))
+                .orElse(null);
+    }
+
+    /**
+     * Checks the locks of a transaction that is being suspended before its commit, and ends it after Spring has. This
+     * also polls, because Spring skips its listeners too if it finds the context empty. It may then even abandon the
+     * transaction, which can't commit once its status has been collected.
+     */
+    synchronized void follow(ReactiveTransaction transaction) {
+        if (followed == null) {
+            followed = transaction;
+            var unused = Flux.interval(POLL_INTERVAL)
+                    .any(tick -> transaction.hasEnded() || isOver())
+                    .subscribe(over -> transaction.abandon());
+        }
+    }
+
+    private boolean isOver() {
+        TransactionExecution present = status.get();
+        return present == null || present.isCompleted();
+    }
+
+    boolean isRollingBack() {
+        return isRollingBack;
+    }
+
+    /** Whether an outcome may be that of a cancelled inner transaction, while this one can still commit. */
+    boolean doubts(int outcome) {
+        return followed != null && !isRollingBack && !(isCommitting && outcome == STATUS_COMMITTED);
+    }
+
+    private static final class Listener implements TransactionExecutionListener {
+        @Override
+        public void afterBegin(TransactionExecution status, @Nullable Throwable failure) {
+            if (failure == null && status instanceof GenericReactiveTransaction begun) {
+                TransactionProgress progress = new TransactionProgress(status);
+                ALL.put(status, progress);
+                Object handle = begun.getTransaction();
+                ReflectionUtils.doWithFields(handle.getClass(), field -> {
+                    if (ResourceHolder.class.isAssignableFrom(field.getType()) && field.trySetAccessible()) {
+                        ALL.put(field.get(handle), progress);
+                    }
+                });
+            }
+        }
+
+        @Override
+        public void beforeCommit(TransactionExecution status) {
+            TransactionProgress progress = ALL.get(status);
+            if (progress != null) {
+                Optional.ofNullable(progress.followed).ifPresent(ReactiveTransaction::beforeCommit);
+                progress.isCommitting = true;
+            }
+        }
+
+        @Override
+        public void beforeRollback(TransactionExecution status) {
+            TransactionProgress progress = ALL.get(status);
+            if (progress != null) {
+                progress.isRollingBack = true;
+            }
+        }
+
+        @Override
+        public void afterCommit(TransactionExecution status, @Nullable Throwable failure) {
+            afterRollback(status, failure);
+        }
+
+        @Override
+        public void afterRollback(TransactionExecution status, @Nullable Throwable failure) {
+            Optional.ofNullable(ALL.remove(status))
+                    .map(progress -> progress.followed)
+                    .ifPresent(ReactiveTransaction::abandon);
+        }
+    }
+}
