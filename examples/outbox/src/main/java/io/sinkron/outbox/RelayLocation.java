@@ -18,6 +18,7 @@ final class RelayLocation {
 
     private final AtomicReference<@Nullable CompletableFuture<Boolean>> request = new AtomicReference<>();
     private volatile @Nullable Location last;
+    private boolean hasStopped;
 
     /** Runs an action if no relay reads an outbox. It doesn't block, and does nothing if a relay can't answer. */
     static void ifUnread(Location written, Runnable action) {
@@ -44,9 +45,17 @@ final class RelayLocation {
         return open == null ? created : open;
     }
 
-    void registerUntil(CompletableFuture<?> closed) {
-        RUNNING.add(this);
-        var unused = closed.thenRun(() -> RUNNING.remove(this));
+    synchronized void register() {
+        if (!hasStopped) {
+            RUNNING.add(this);
+        }
+    }
+
+    /** Leaves an open request to the other relays. */
+    synchronized void stop() {
+        hasStopped = true;
+        RUNNING.remove(this);
+        ask().complete(true);
     }
 
     /** Answers the open request, if there is one. A failure drops it. */

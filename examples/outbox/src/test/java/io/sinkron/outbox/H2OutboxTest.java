@@ -23,6 +23,20 @@ class H2OutboxTest extends OutboxContract {
     }
 
     @Test
+    void aRelayThatStopsWithoutAnAnswerSuppressesNoWarning() throws Exception {
+        RelayLocation running = new RelayLocation();
+        RelayLocation stopping = new RelayLocation();
+        running.register();
+        stopping.register();
+        AtomicInteger warnings = new AtomicInteger();
+        RelayLocation.ifUnread(new Location("url", "server", "tenant", ""), warnings::incrementAndGet);
+        stopping.stop();
+        running.answer(new Database(database.pool, 20));
+        running.stop();
+        assertEquals(1, warnings.get());
+    }
+
+    @Test
     void onlyASampleOfTheCommitsCostsAnotherStatement() throws Exception {
         AtomicInteger moments = new AtomicInteger();
         ManagedOutbox outbox = new ManagedOutbox(database.pool);
