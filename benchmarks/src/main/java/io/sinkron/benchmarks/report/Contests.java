@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /** The report's contests, with their entries, loads and marks. */
@@ -52,6 +53,7 @@ final class Contests {
                 hits(),
                 springHits(),
                 springLists(),
+                springValues(),
                 serverLocks(),
                 withRelease(
                         "locks",
@@ -198,11 +200,16 @@ final class Contests {
         for (Entry peer : List.of(mutex, nodes, service, keys)) {
             goals.add(new Goal("lock pairs of Java clients, 100 callers", clients, peer, 100, RATE, 1.5));
         }
-        goals.add(new Goal("lock pairs over HTTP, 100 callers", http, keys, 100, RATE, 1.3));
+        goals.add(new Goal("lock pairs over HTTP, 100 callers", http, keys, 100, RATE, 2));
+        String single = "lock pair of a Java client, one caller";
+        goals.add(new Goal(single, clients, mutex, 1, MEAN_TIME, 0.9));
+        goals.add(new Goal(single, clients, nodes, 1, MEAN_TIME, 1.15));
+        goals.add(new Goal(single, clients, service, 1, MEAN_TIME, 0.75));
+        goals.add(new Goal(single, clients, keys, 1, MEAN_TIME, 0.75));
         return new Contest(
                 "servers",
                 "Lock and unlock at three server processes",
-                200,
+                450,
                 List.of(clients, http, mutex, nodes, service, keys),
                 goals);
     }
@@ -344,6 +351,29 @@ final class Contests {
                 18,
                 List.of(ours, caffeine),
                 List.of(new Goal("1,000 hits of an immutable list", ours, caffeine, 1, MEAN_TIME, 2)));
+    }
+
+    private static Contest springValues() {
+        List<Map.Entry<String, Double>> marks = List.of(
+                Map.entry("20 immutable records", 2.5),
+                Map.entry("one bean", 3.0),
+                Map.entry("20 beans", 20.0),
+                Map.entry("20 records with mutable lists", 20.0),
+                Map.entry("a key of two arguments", 3.0),
+                Map.entry("a record as the key", 3.0));
+        List<Entry> entries = new ArrayList<>();
+        List<Goal> goals = new ArrayList<>();
+        for (Map.Entry<String, Double> mark : marks) {
+            String what = mark.getKey();
+            int row = goals.size() + 1;
+            Entry ours = Entry.peer("Sinkron, " + what, "linearizable", "SpringValues$OfSinkron", 1)
+                    .sized(row);
+            Entry caffeine = Entry.peer("Caffeine, " + what, "this process only", "SpringValues$OfCaffeine", 1)
+                    .sized(row);
+            entries.addAll(List.of(ours, caffeine));
+            goals.add(new Goal("1,000 hits, " + what, ours, caffeine, 1, MEAN_TIME, mark.getValue()));
+        }
+        return new Contest("spring-values", "1,000 hits of typical values through @Cacheable", 110, entries, goals);
     }
 
     private static Contest misses() {

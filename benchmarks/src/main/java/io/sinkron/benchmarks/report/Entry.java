@@ -78,7 +78,11 @@ record Entry(String name, String promise, String type, int size, Jvm jvm, List<P
 
     /** Whether it calls server processes of its own. */
     boolean needsServers() {
-        return needsServerJar() || type.contains("ZooKeeper") || type.contains("Etcd");
+        return needsJavaServers() || type.contains("Etcd");
+    }
+
+    boolean needsJavaServers() {
+        return needsServerJar() || type.contains("ZooKeeper");
     }
 
     /** Returns why it can't run here; empty if it can. */

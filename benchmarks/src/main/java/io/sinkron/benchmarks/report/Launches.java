@@ -4,9 +4,7 @@ import io.sinkron.benchmarks.report.Mark.Figure;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.NullMarked;
 
 /** Three fresh servers under the launcher, beside the same jar under plain {@code java -jar}. */
@@ -20,15 +18,12 @@ final class Launches {
     private static final int FIRST_RATE = 100;
     private static final long FIRST_MILLIS = 10_000;
     private static final long WINDOW_MILLIS = 1_000;
-    private static final int WINDOWS = 3;
-
-    /** The optimizing compiler needs so long under full load on two processors. An earlier figure would mislead. */
-    private static final int WARM_UP_SECONDS = 120;
+    private static final long WARM_UP_MILLIS = 60_000;
 
     private Launches() {}
 
-    /** Returns the rows for the start, for the first seconds, and in the long report for warm servers. */
-    static List<Mark> measure(boolean isShort) throws IOException, InterruptedException {
+    /** Returns the rows for the start and for the first seconds. */
+    static List<Mark> measure() throws IOException, InterruptedException {
         List<String> launcher = Servers.launcher();
         prepare(launcher);
         Side ours = new Side(launcher);
@@ -39,24 +34,14 @@ final class Launches {
                 run(new Load(locks), FIRST_RATE, WINDOW_MILLIS);
             }
         }
-        // The launcher's servers come first: the compilers of the others go on working after their load has ended.
-        try (Contender ourLocks = ours.start()) {
-            Load ourLoad = new Load(ourLocks);
-            Figure ourFirst = Figure.time(run(ourLoad, FIRST_RATE, FIRST_MILLIS).p99());
-            run(ourLoad, 0, 3 * WINDOW_MILLIS);
-            try (Contender plainLocks = plain.start()) {
-                Load plainLoad = new Load(plainLocks);
-                Figure plainFirst =
-                        Figure.time(run(plainLoad, FIRST_RATE, FIRST_MILLIS).p99());
-                String first = "three fresh servers: p99 of the first 10 s, " + FIRST_RATE + " lock pairs a second";
-                List<Mark> marks = new ArrayList<>();
-                marks.add(Mark.beside("three fresh servers: until ready", ours.ready(), PLAIN, plain.ready()));
-                marks.add(Mark.beside(first, ourFirst, PLAIN, plainFirst));
-                if (!isShort) {
-                    marks.add(warm(ourLoad, plainLoad, WARM_UP_SECONDS));
-                }
-                return marks;
-            }
+        String first = "three fresh servers: p99 of the first 10 s, " + FIRST_RATE + " lock pairs a second";
+        Mark latency = Mark.beside(first, firstLatency(ours), PLAIN, firstLatency(plain));
+        return List.of(Mark.beside("three fresh servers: until ready", ours.ready(), PLAIN, plain.ready()), latency);
+    }
+
+    private static Figure firstLatency(Side side) throws IOException, InterruptedException {
+        try (Contender locks = side.start()) {
+            return Figure.time(run(new Load(locks), FIRST_RATE, FIRST_MILLIS).p99());
         }
     }
 
@@ -68,29 +53,15 @@ final class Launches {
         }
     }
 
-    /** Gives C2 time to compile, and compares the medians of interleaved windows. */
-    private static Mark warm(Load ourLoad, Load plainLoad, int seconds) throws IOException, InterruptedException {
-        run(plainLoad, 0, seconds * 1_000L);
-        double[] ours = new double[WINDOWS];
-        double[] plain = new double[WINDOWS];
-        for (int i = 0; i < WINDOWS; i++) {
-            ours[i] = run(ourLoad, 0, WINDOW_MILLIS).perSecond();
-            plain[i] = run(plainLoad, 0, WINDOW_MILLIS).perSecond();
+    /** Compares the first seconds of fresh servers under full load with their rate when they are warm. */
+    static List<Mark> cold() throws IOException, InterruptedException {
+        try (Contender locks = new Requests.ComparedPairs(new Servers(Servers.launcher()))) {
+            Load load = new Load(locks);
+            Figure first = Figure.of(run(load, 0, FIRST_MILLIS).perSecond(), "a second");
+            run(load, 0, WARM_UP_MILLIS - FIRST_MILLIS);
+            Figure later = Figure.of(run(load, 0, FIRST_MILLIS).perSecond(), "a second");
+            return List.of(Mark.beside("lock pairs over HTTP in the first 10 s", first, "after a minute", later));
         }
-        Figure ourRate = medianRate(ours);
-        Figure plainRate = medianRate(plain);
-        return new Mark(
-                "warm servers: lock pairs, " + IN_FLIGHT + " in flight (C1 on up to two processors)",
-                ourRate.text(),
-                PLAIN + " (C2) after " + seconds + " s of load: " + plainRate.text(),
-                String.format(Locale.ROOT, "%.2f ×", ourRate.value() / plainRate.value()),
-                "",
-                "");
-    }
-
-    private static Figure medianRate(double[] rates) {
-        Arrays.sort(rates);
-        return Figure.of(rates[rates.length / 2], "a second");
     }
 
     private static Window run(Load load, double rate, long millis) throws IOException, InterruptedException {

@@ -1,5 +1,6 @@
 package io.sinkron.benchmarks.report;
 
+import com.sun.management.OperatingSystemMXBean;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
@@ -22,6 +23,8 @@ final class Load {
     private static final double NANOS_PER_MICRO = 1_000;
     private static final double NANOS_PER_SECOND = 1e9;
     private static final ThreadMXBean THREADS = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
+    private static final OperatingSystemMXBean SYSTEM =
+            ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
     private static final CompilationMXBean COMPILERS = ManagementFactory.getCompilationMXBean();
 
     private final Contender contender;
@@ -33,12 +36,25 @@ final class Load {
     /** The number of the first operation that isn't prepared. */
     private volatile long endNumber = Long.MAX_VALUE;
 
+    private volatile boolean isStopped;
+
     Load(Contender contender) {
         this.contender = contender;
     }
 
     Contender contender() {
         return contender;
+    }
+
+    /** Returns how many operations have started. */
+    long started() {
+        return numbers.get();
+    }
+
+    /** Ends the running window early, which must be the last one. Any thread may call this. */
+    void stop() {
+        isStopped = true;
+        endNanos = System.nanoTime();
     }
 
     /**
@@ -53,6 +69,7 @@ final class Load {
         failed = new AtomicLong();
         callerBytes.set(0);
         long compiledMillis = COMPILERS.getTotalCompilationTime();
+        long processorNanos = SYSTEM.getProcessCpuTime();
         long spent = 0;
         long length = millis * 1_000_000;
         long opened = System.nanoTime();
@@ -68,7 +85,7 @@ final class Load {
                 closed(inFlight);
             }
             spent += System.nanoTime() - begin;
-        } while (System.nanoTime() - opened < length);
+        } while (!isStopped && System.nanoTime() - opened < length);
         Histogram all = times.getIntervalHistogram();
         double seconds = spent / NANOS_PER_SECOND;
         return new Window(
@@ -78,7 +95,8 @@ final class Load {
                 all.getValueAtPercentile(99.9) / NANOS_PER_MICRO,
                 (double) callerBytes.get() / Math.max(1, all.getTotalCount()),
                 COMPILERS.getTotalCompilationTime() - compiledMillis,
-                failed.get());
+                failed.get(),
+                (double) (SYSTEM.getProcessCpuTime() - processorNanos) / (System.nanoTime() - opened));
     }
 
     private void closed(int inFlight) throws InterruptedException {

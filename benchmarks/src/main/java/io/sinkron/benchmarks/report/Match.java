@@ -120,9 +120,10 @@ final class Match {
 
     /** Runs one turn of a JVM, and returns how long its compilers have worked, in milliseconds. */
     private long turn(List<Entry> entries) {
-        long millis = TURN_MILLIS / entries.size();
         long compilingMillis = 0;
         for (Entry entry : entries) {
+            // Entries share their JVM's compiled code, but not that of their servers.
+            long millis = entry.needsJavaServers() ? TURN_MILLIS : TURN_MILLIS / entries.size();
             compilingMillis += compilingMillis(entry, Pace.closed(entry.widest()), millis * 3 / 4);
             compilingMillis += compilingMillis(entry, entry.paces().get(0), millis / 4);
         }

@@ -106,6 +106,9 @@ final class Page {
         if (result.isCompiling()) {
             notes.add("still compiling, " + count(result.median(Window::compilingMillis)) + " ms a window");
         }
+        if (result.entry().needsServers()) {
+            notes.add(String.format(Locale.ROOT, "the driver uses %.2f processors", result.median(Window::processors)));
+        }
         if (result.pace().inFlight() == 1) {
             notes.add("the caller allocates " + count(result.median(Window::callerBytes)) + " B");
         }

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 
 /**
  * Measures server processes, runs the contests, and writes a page to {@code benchmarks/target/report}. {@code --short}
- * has all marks and takes about 25 minutes; {@code docs/benchmarks.md} quotes from such a run.
+ * has all marks and takes about 30 minutes; {@code docs/benchmarks.md} quotes from such a run.
  *
  * <pre>
  * report [--short] [--only=EXPRESSION] [--seconds=N] [--release=JAR]... [--redis=URI] [--out=FILE]
@@ -114,7 +114,9 @@ public final class Report {
     /** The measurements of fixed length come first, so that the contests know how much time is left for them. */
     private void run(List<Path> release, String givenRedis, Path directory) throws IOException, InterruptedException {
         describe();
-        part(Launches.NAME, Launches.TITLE, () -> Launches.measure(isShort));
+        part(Launches.NAME, Launches.TITLE, Launches::measure);
+        part("cold", "Fresh servers under full load", Launches::cold);
+        part("restart", "A rolling restart under load", Stability::rollingRestarts);
         part(FailOver.NAME, FailOver.TITLE, () -> FailOver.measure(isShort ? 3 : 9));
         part(Stability.NAME, Stability.TITLE, () -> Stability.measure(isShort ? 30_000 : 300_000, release));
         part(IdleServers.NAME, IdleServers.TITLE, () -> IdleServers.measure(isShort ? 4_000 : 30_000));

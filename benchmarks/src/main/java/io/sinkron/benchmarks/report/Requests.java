@@ -3,6 +3,7 @@ package io.sinkron.benchmarks.report;
 import io.sinkron.examples.cli.HttpConnection;
 import java.io.IOException;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.NullMarked;
@@ -88,11 +89,49 @@ public final class Requests {
         }
     }
 
-    /** Lock pairs at servers with the JVM options for comparisons. */
-    public static final class ComparedPairs extends LockPairs {
+    /** Lock pairs through a light driver, for comparisons. Callers stay at their server. */
+    public static final class ComparedPairs implements Contender {
+        private final HttpDriver driver = new HttpDriver();
+        private final Servers servers;
+        private final String session;
+
         /** Starts the servers and opens a session. */
         public ComparedPairs() throws IOException, InterruptedException {
-            super(new Servers(Servers.compared()));
+            this(new Servers());
+        }
+
+        ComparedPairs(Servers servers) throws IOException {
+            this.servers = servers;
+            try (HttpConnection connection = servers.connect(0)) {
+                session = openSession(connection);
+            }
+        }
+
+        @Override
+        public CompletionStage<?> operate(long number) {
+            return operate(number, number);
+        }
+
+        @Override
+        public CompletionStage<?> operate(long caller, long number) {
+            int port = servers.httpPort((int) (caller % Servers.NODES));
+            String route = "/locks/lock-" + number % KEYS;
+            String holder = "{\"session\":" + session + ",\"owner\":\"worker-" + number + "\",";
+            return driver.post(port, route + "/acquire", holder + "\"mode\":\"exclusive\",\"wait_ms\":30000}")
+                    .thenCompose(granted -> {
+                        try {
+                            String token = Servers.member("token", granted);
+                            return driver.post(port, route + "/release", holder + "\"token\":" + token + "}");
+                        } catch (IOException e) {
+                            return CompletableFuture.failedFuture(e);
+                        }
+                    });
+        }
+
+        @Override
+        public void close() throws IOException {
+            driver.close();
+            servers.close();
         }
     }
 

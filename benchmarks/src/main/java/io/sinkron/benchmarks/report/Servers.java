@@ -2,6 +2,7 @@ package io.sinkron.benchmarks.report;
 
 import io.sinkron.benchmarks.LoopbackCluster;
 import io.sinkron.examples.cli.HttpConnection;
+import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.net.URI;
@@ -26,6 +27,9 @@ final class Servers implements AutoCloseable {
     static final Path LAUNCHER = JAR.resolveSibling("sinkron");
     static final int NODES = 3;
 
+    /** A file for the output of the servers, which is otherwise discarded. */
+    private static final String LOG = System.getProperty("sinkron.serverLog");
+
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final long RETRY_MILLIS = 20;
 
@@ -39,8 +43,7 @@ final class Servers implements AutoCloseable {
 
     /** Starts the servers with the JVM options of the other contenders, and waits until they serve. */
     Servers() throws IOException, InterruptedException {
-        this(Stream.concat(Worker.java(1).stream(), Stream.of("-jar", JAR.toString()))
-                .toList());
+        this(compared());
     }
 
     /**
@@ -89,7 +92,7 @@ final class Servers implements AutoCloseable {
                 command.addAll(List.of("--data-dir", directory.resolve(id(i)).toString()));
                 processes[i] = new ProcessBuilder(command)
                         .redirectErrorStream(true)
-                        .redirectOutput(Redirect.DISCARD)
+                        .redirectOutput(LOG == null ? Redirect.DISCARD : Redirect.appendTo(new File(LOG)))
                         .start();
             }
         }
@@ -116,6 +119,10 @@ final class Servers implements AutoCloseable {
     /** Returns the addresses for Java clients. */
     List<String> addresses() {
         return ports.stream().skip(NODES).map(port -> "127.0.0.1:" + port).toList();
+    }
+
+    int httpPort(int node) {
+        return ports.get(node);
     }
 
     /** Returns a connection to a server. They are counted from 0. */

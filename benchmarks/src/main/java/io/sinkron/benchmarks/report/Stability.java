@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -28,6 +29,9 @@ final class Stability {
 
     /** The last server to become ready may still cause a change of the view. */
     private static final long SETTLE_MILLIS = 2_000;
+
+    private static final int RESTART_CALLERS = 64;
+    private static final long RESTART_PAUSE_MILLIS = 5_000;
 
     private Stability() {}
 
@@ -52,6 +56,49 @@ final class Stability {
                     Locale.ROOT, "%s, %d s of full load (%,.0f a second)", build, millis / 1_000, window.perSecond());
             String counts = elections + " elections, " + views + " view changes, " + window.failed() + " failures";
             return new Mark(what, counts, "", "", "none", Mark.verdict(elections + views + window.failed() == 0));
+        }
+    }
+
+    /** Compares rolling restarts under the launcher with those of servers that have only the quick compiler. */
+    static List<Mark> rollingRestarts() throws Exception {
+        List<String> quick = new ArrayList<>(Servers.launcher());
+        quick.add("-XX:TieredStopAtLevel=1");
+        Restart ours = restart(Servers.launcher());
+        Restart other = restart(quick);
+        String verdict = Mark.verdict(ours.elections() <= other.elections() && ours.failures() <= other.failures());
+        return List.of(new Mark("a rolling restart", ours.text(), "only C1: " + other.text(), "", "no more", verdict));
+    }
+
+    private record Restart(long elections, long failures, long calls) {
+        String text() {
+            return String.format(Locale.ROOT, "%d elections, %d of %,d calls failed", elections, failures, calls);
+        }
+    }
+
+    /** Restarts the leader last, which takes one election. */
+    private static Restart restart(List<String> program) throws Exception {
+        try (Mixed work = new Mixed(new Servers(program))) {
+            Load load = new Load(work);
+            load.run(RESTART_CALLERS, 0, RESTART_PAUSE_MILLIS);
+            long term = highest("term", work.servers);
+            int leader = work.servers.leader();
+            long calls = load.started();
+            FutureTask<Window> window =
+                    new FutureTask<>(() -> load.run(RESTART_CALLERS, 0, Effort.LONG.patienceMillis()));
+            new Thread(window, "load").start();
+            try {
+                for (int i = 1; i <= Servers.NODES; i++) {
+                    Process server = work.servers.process((leader + i) % Servers.NODES);
+                    server.destroy();
+                    server.waitFor();
+                    work.servers.startAll();
+                    Thread.sleep(RESTART_PAUSE_MILLIS);
+                }
+            } finally {
+                load.stop();
+            }
+            long failures = window.get().failed();
+            return new Restart(highest("term", work.servers) - term, failures, load.started() - calls);
         }
     }
 

@@ -12,9 +12,17 @@ import java.util.Locale;
  * @param callerBytes bytes that a blocking caller's thread allocated for an operation; 0 for other callers
  * @param compilingMillis how long the compilers of the JVM have worked meanwhile
  * @param failed operations that failed
+ * @param processors how many processors the callers' JVM kept busy, on average
  */
 record Window(
-        double perSecond, double p50, double p99, double p999, double callerBytes, long compilingMillis, long failed) {
+        double perSecond,
+        double p50,
+        double p99,
+        double p999,
+        double callerBytes,
+        long compilingMillis,
+        long failed,
+        double processors) {
     static final String WORD = "window";
 
     /** Returns whether the compilers are still at work: their threads together for half of the time or more. */
@@ -26,7 +34,7 @@ record Window(
     String toLine() {
         return String.format(
                 Locale.ROOT,
-                "%s %.3f %.3f %.3f %.3f %.3f %d %d",
+                "%s %.3f %.3f %.3f %.3f %.3f %d %d %.3f",
                 WORD,
                 perSecond,
                 p50,
@@ -34,7 +42,8 @@ record Window(
                 p999,
                 callerBytes,
                 compilingMillis,
-                failed);
+                failed,
+                processors);
     }
 
     static Window parse(String line) {
@@ -46,6 +55,7 @@ record Window(
                 Double.parseDouble(parts[4]),
                 Double.parseDouble(parts[5]),
                 Long.parseLong(parts[6]),
-                Long.parseLong(parts[7]));
+                Long.parseLong(parts[7]),
+                Double.parseDouble(parts[8]));
     }
 }

@@ -86,16 +86,9 @@ public final class Worker implements AutoCloseable {
                 "-XX:CICompilerCount=9"));
     }
 
-    /**
-     * Returns the beginning of a command that starts a server of any system. Like Sinkron's launcher, it uses only the
-     * quick compiler on two processors, where the optimizing compilers of three servers would be busy for minutes.
-     */
+    /** Returns the beginning of a command that starts a server of any system, with the optimizing compiler. */
     public static List<String> serverJava() {
-        List<String> command = java(1);
-        if (Runtime.getRuntime().availableProcessors() <= 2) {
-            command.add("-XX:TieredStopAtLevel=1");
-        }
-        return command;
+        return java(1);
     }
 
     /** As {@link #java}, for any of the systems. Their files go to a directory, and they look for no other machine. */

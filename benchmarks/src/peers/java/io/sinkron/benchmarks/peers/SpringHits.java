@@ -53,15 +53,23 @@ public abstract class SpringHits extends Hits.LocalHits {
         return lists(catalog);
     }
 
-    private static AnnotationConfigApplicationContext start(Class<?> caches) {
+    static AnnotationConfigApplicationContext start(Class<?> caches) {
+        return start(Catalog.class, caches);
+    }
+
+    static AnnotationConfigApplicationContext start(Class<?> application, Class<?> caches) {
         AnnotationConfigApplicationContext app = new AnnotationConfigApplicationContext();
         // The report's own system properties begin with "sinkron", too.
         app.getEnvironment().getPropertySources().remove(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
         app.getEnvironment()
                 .getPropertySources()
                 .addFirst(new MapPropertySource(
-                        "hits", Map.of("sinkron.caches.work.values", "local", "sinkron.allow-single-node", "true")));
-        app.register(Catalog.class, caches);
+                        "hits",
+                        Map.of(
+                                "sinkron.caches.work.values", "local",
+                                "sinkron.caches.shop.time-to-live", "1h",
+                                "sinkron.allow-single-node", "true")));
+        app.register(application, caches);
         app.refresh();
         return app;
     }
