@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.FindingCode;
 import io.sinkron.ShutdownReport;
 import io.sinkron.cache.Durability;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
@@ -50,9 +51,8 @@ class TakeoverTest {
                         .transferLeadership(five.machine(node).id().value()));
     }
 
-    private boolean finds(int node, String code) {
-        return five.node(node).cluster().findings().stream()
-                .anyMatch(found -> found.code().equals(code));
+    private boolean finds(int node, FindingCode code) {
+        return five.node(node).cluster().findings().stream().anyMatch(code::matches);
     }
 
     private boolean hasLease(int node) {
@@ -80,7 +80,7 @@ class TakeoverTest {
 
     private void assertNothingIsLost() {
         assertEquals(List.of(), writes.lost(1));
-        assertFalse(finds(1, "cache-lost-writes") || finds(1, "takeover-delayed"));
+        assertFalse(finds(1, FindingCode.CACHE_LOST_WRITES) || finds(1, FindingCode.TAKEOVER_DELAYED));
     }
 
     @ParameterizedTest
@@ -95,10 +95,10 @@ class TakeoverTest {
         crashBesideALaggingMember(9);
         five.pass(ofSeconds(2));
         lead(1);
-        five.until(() -> finds(1, "takeover-delayed"));
+        five.until(() -> finds(1, FindingCode.TAKEOVER_DELAYED));
         assertTrue(IntStream.of(0, 1, 2, SLOW).allMatch(this::hasLease));
         five.run(2, () -> five.node(2).locks().lock("meanwhile", ofSeconds(1)).close());
-        assertTrue(finds(1, "takeover-delayed"));
+        assertTrue(finds(1, FindingCode.TAKEOVER_DELAYED));
         assertNothingIsLost();
     }
 
@@ -117,7 +117,7 @@ class TakeoverTest {
                             .lock("meanwhile", ofSeconds(1))
                             .close());
         }
-        assertTrue(finds(1, "takeover-delayed"));
+        assertTrue(finds(1, FindingCode.TAKEOVER_DELAYED));
         assertFalse(five.node(WRITER).cluster().isReady());
         assertNothingIsLost();
         five.until(five.node(WRITER).cluster()::isReady);
@@ -127,7 +127,7 @@ class TakeoverTest {
     void theWaitEndsWithAWarningIfTheMemberIsTooFarBehind() {
         crashBesideALaggingMember(45);
         Duration crash = five.now();
-        five.until(() -> finds(1, "cache-lost-writes"));
+        five.until(() -> finds(1, FindingCode.CACHE_LOST_WRITES));
         SimulatedNodes.assertBetween(ofSeconds(15), ofSeconds(18), five.now().minus(crash));
     }
 
@@ -155,7 +155,7 @@ class TakeoverTest {
         start(memory, Durability.BACKED_UP);
         writes.run(WRITER, 8, 10);
         crashTwo();
-        assertTrue(IntStream.range(0, 3).allMatch(node -> finds(node, "cache-lost-writes")));
+        assertTrue(IntStream.range(0, 3).allMatch(node -> finds(node, FindingCode.CACHE_LOST_WRITES)));
     }
 
     @ParameterizedTest
@@ -165,7 +165,7 @@ class TakeoverTest {
         Duration crash = five.now();
         crashTwo();
         SimulatedNodes.assertBetween(Duration.ZERO, ofSeconds(2), five.now().minus(crash));
-        assertFalse(finds(1, "cache-lost-writes"));
+        assertFalse(finds(1, FindingCode.CACHE_LOST_WRITES));
     }
 
     @ParameterizedTest
@@ -178,7 +178,7 @@ class TakeoverTest {
         five.until(() -> restarted.stream().noneMatch(member -> member.isUp()));
         restarted.forEach(member -> member.start());
         five.awaitReady();
-        assertTrue(IntStream.range(0, 5).noneMatch(node -> finds(node, "cache-lost-writes")));
+        assertTrue(IntStream.range(0, 5).noneMatch(node -> finds(node, FindingCode.CACHE_LOST_WRITES)));
     }
 
     @ParameterizedTest

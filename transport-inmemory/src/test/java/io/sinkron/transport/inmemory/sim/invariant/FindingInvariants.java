@@ -36,13 +36,21 @@ public final class FindingInvariants implements WorldObserver {
 
     /** The codes that explain a failing call, beside all critical ones. */
     private static final Set<String> CAUSES = Set.of(
-            "member-unreachable", "member-slow", "disk-slow", "disk-full", "state-filling", "state-full", "overloaded");
+            "member-unreachable",
+            "member-slow",
+            "disk-slow",
+            "disk-full",
+            "state-filling",
+            "state-full",
+            "overloaded",
+            "takeover-delayed");
 
     /** The codes that tell of a past event, and stay for up to 15 minutes after it. */
     private static final Set<String> OF_THE_PAST = Set.of(
             "messages-dropped",
             "ids-forgotten",
             "queue-lost-writes",
+            "cache-lost-writes",
             "lock-limit",
             "overloaded",
             "run-once-refused",
