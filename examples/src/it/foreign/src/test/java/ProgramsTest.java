@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +50,15 @@ class ProgramsTest {
     }
 
     private void runAll(boolean areModules) throws Exception {
+        try (ServerSocket reservation = reservePorts()) {
+            String members = IntStream.rangeClosed(1, 3)
+                    .mapToObj(node -> "n" + node + "=127.0.0.1:" + (reservation.getLocalPort() + node))
+                    .collect(Collectors.joining(","));
+            runAll(areModules, members);
+        }
+    }
+
+    private void runAll(boolean areModules, String members) throws Exception {
         Map<Path, Process> processes = new LinkedHashMap<>();
         for (String program : programs()) {
             if (!program.equals(CLUSTER)) {
@@ -57,7 +67,6 @@ class ProgramsTest {
             }
         }
         assertFalse(processes.isEmpty());
-        String members = members();
         for (String node : List.of("n1", "n2", "n3")) {
             Path output = directory.resolve(CLUSTER + "-" + node);
             String data = directory.resolve(node).toString();
@@ -120,21 +129,25 @@ class ProgramsTest {
                 .start();
     }
 
-    /** Three addresses that were free a moment ago. */
-    private static String members() throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        try {
-            for (int node = 1; node <= 3; node++) {
-                sockets.add(new ServerSocket(0));
-            }
-            return IntStream.rangeClosed(1, 3)
-                    .mapToObj(node ->
-                            "n" + node + "=127.0.0.1:" + sockets.get(node - 1).getLocalPort())
-                    .collect(Collectors.joining(","));
-        } finally {
-            for (ServerSocket socket : sockets) {
-                socket.close();
+    /**
+     * Returns an open socket whose next three ports are free. It keeps other runs away from them, and the system never
+     * assigns them to a connection, because they are below its ephemeral range.
+     */
+    private static ServerSocket reservePorts() throws IOException {
+        for (int first = 18_400; first < 19_000; first += 4) {
+            ServerSocket guard = null;
+            try {
+                guard = new ServerSocket(first, 1, InetAddress.getLoopbackAddress());
+                for (int port = first + 1; port <= first + 3; port++) {
+                    new ServerSocket(port, 1, guard.getInetAddress()).close();
+                }
+                return guard;
+            } catch (IOException inUse) {
+                if (guard != null) {
+                    guard.close();
+                }
             }
         }
+        throw new IOException("no free ports between 18400 and 19000");
     }
 }

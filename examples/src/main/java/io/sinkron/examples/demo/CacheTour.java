@@ -31,7 +31,7 @@ final class CacheTour {
         Sinkron second = cluster.node(ids.get(1));
         Sinkron third = cluster.node(ids.get(2));
         report.chapter("A cache entry stays coherent on all nodes (MESI)", """
-            Each node keeps copies of what it uses. M: written here, main memory is older. E: nobody else has it.
+            Each node keeps copies of what it uses. M: written here, not yet saved. E: the only copy.
             S: others may have it too. I: no copy. At no time may one node have M or E while another has any copy.\
             """);
         report.say(String.format(Locale.ROOT, ROW, "", ids.get(0), ids.get(1), ids.get(2)));

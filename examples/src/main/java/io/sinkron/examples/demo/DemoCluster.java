@@ -11,9 +11,7 @@ import io.sinkron.examples.server.StartException;
 import io.sinkron.spi.Transport;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,8 +37,11 @@ final class DemoCluster implements AutoCloseable {
     private final Map<NodeId, ServerNode> nodes = new TreeMap<>();
     private final Map<NodeId, BreakableTransport> transports = new TreeMap<>();
     private final FaultRoutes faults = new FaultRoutes(this);
+    private final PortBlock ports;
 
-    private DemoCluster() {}
+    private DemoCluster(PortBlock ports) {
+        this.ports = ports;
+    }
 
     /** Starts three nodes that only this machine can reach. */
     static DemoCluster start(Path directory, int httpPort, Optional<String> redis) throws StartException {
@@ -55,8 +56,9 @@ final class DemoCluster implements AutoCloseable {
      * @param redis where queues and the cache's memory are kept; empty for the cluster's own replicated stores
      */
     static DemoCluster start(Path directory, HostPort http, Optional<String> redis) throws StartException {
-        DemoCluster cluster = new DemoCluster();
-        SortedMap<NodeId, HostPort> peers = freeAddresses();
+        DemoCluster cluster = new DemoCluster(reservePorts(http.port()));
+        SortedMap<NodeId, HostPort> peers = new TreeMap<>();
+        IDS.forEach(id -> peers.put(id, new HostPort(HOST, cluster.ports.port(IDS.indexOf(id)))));
         // Another directory is another cluster, and needs keys of its own.
         String redisPrefix =
                 "sinkron-demo-" + Integer.toHexString(directory.toAbsolutePath().hashCode());
@@ -78,7 +80,7 @@ final class DemoCluster implements AutoCloseable {
                                         Runtime.getRuntime().maxMemory() / HEAP_PART,
                                         Optional.empty(),
                                         true),
-                                http.withPort(http.port() == 0 ? 0 : http.port() + i),
+                                http.withPort(http.port() == 0 ? cluster.ports.port(IDS.size() + i) : http.port() + i),
                                 LIMITS,
                                 Set.of(),
                                 Security.NONE));
@@ -91,23 +93,13 @@ final class DemoCluster implements AutoCloseable {
         return cluster;
     }
 
-    /** Addresses that were free a moment ago. */
-    private static SortedMap<NodeId, HostPort> freeAddresses() throws StartException {
-        SortedMap<NodeId, HostPort> addresses = new TreeMap<>();
-        List<ServerSocket> held = new ArrayList<>();
+    private static PortBlock reservePorts(int httpPort) throws StartException {
         try {
-            for (NodeId id : IDS) {
-                ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByName(HOST));
-                held.add(socket);
-                addresses.put(id, new HostPort(HOST, socket.getLocalPort()));
-            }
-            for (ServerSocket socket : held) {
-                socket.close();
-            }
+            return PortBlock.reserve(
+                    InetAddress.getByName(HOST), port -> port >= httpPort && port < httpPort + IDS.size());
         } catch (IOException e) {
             throw new StartException("no free ports on " + HOST + ": " + e.getMessage(), e);
         }
-        return addresses;
     }
 
     /** Starts a node; after {@link #halt} on its old ports and files. */
@@ -118,7 +110,6 @@ final class DemoCluster implements AutoCloseable {
             return wrapped;
         };
         ServerNode node = ServerNode.start(configs.get(id), breakable, routes -> faults.addTo(routes, id));
-        configs.put(id, configs.get(id).withHttp(node.http()));
         nodes.put(id, node);
     }
 
@@ -197,5 +188,6 @@ final class DemoCluster implements AutoCloseable {
     public synchronized void close() {
         nodes.values().forEach(ServerNode::close);
         nodes.clear();
+        ports.close();
     }
 }

@@ -108,11 +108,6 @@ public record NodeConfig(
         }
     }
 
-    /** The same with another address of the HTTP API. */
-    public NodeConfig withHttp(HostPort newHttp) {
-        return new NodeConfig(cluster, id, part, newHttp, limits, httpNames, security);
-    }
-
     /** Every host name or address that a request to this node may rightly be for. */
     Set<String> ownHosts() {
         Set<String> hosts = new TreeSet<>(httpNames);
