@@ -35,6 +35,7 @@ final class DashboardScript {
             "cache.js",
             "jobs.js",
             "faults.js",
+            "attention.js",
             "main.js");
 
     private static final String LOADER = """

@@ -47,7 +47,7 @@ function rates(stats) {
 function headline(caches) {
   const entries = caches.reduce((sum, cache) => sum + cache.entries, 0);
   return [h('h1', {}, caches.length ? `${count(entries, 'entry', 'entries')} in ${count(caches.length, 'cache')}` : 'No caches are listed'),
-    h('p', { class: 'faint' }, 'The sizes are those of main memory, at its last count.', !mayRead() && ' Keys and values need a token with the role read.')];
+    h('p', { class: 'faint' }, 'Sizes are for the whole cluster, as last measured.', !mayRead() && ' Keys and values need a token with the role read.')];
 }
 
 /** A node counts only its own reads, so the hits of an application's clients are missing here. */
@@ -124,7 +124,7 @@ function form() {
     pinned = new Set([key.value, ...pinned].slice(0, 8));
     frame.act(action, done);
   };
-  return h('form', { class: 'inline', onsubmit: event => { event.preventDefault(); run(() => get(path()), answer => `${at.value} read ${answer.value ?? '(bytes)'}, ${answer.hit ? 'from its own copy' : 'from elsewhere'}`); } },
+  return h('form', { class: 'inline', onsubmit: event => { event.preventDefault(); run(() => get(path()), answer => `${at.value} read ${answer.value ?? '(bytes)'}, ${answer.hit ? 'from its own copy' : 'from another node or the store'}`); } },
     key, value, h('label', {}, 'at ', at),
     h('button', { type: 'submit' }, 'Get'),
     h('button', { type: 'button', 'data-needs': 'write', onclick: () => run(() => post(path(), { value: value.value }), answer => `${at.value} wrote version ${answer.version}`) }, 'Put'),
@@ -151,7 +151,7 @@ module.exports = {
           h('div', { class: 'buttons' }, h('button', { class: 'small first', onclick: () => { after = ''; refresh(); } }, 'First'), h('button', { class: 'small next' }, 'Next'))),
         h('dl', { class: 'legend' }, Object.entries(STATES).map(([letter, [name, meaning]]) => h('div', {}, h('span', { class: `state ${letter}` }, letter), ` ${name}: ${meaning}`)))),
       h('section', { class: 'parts', 'data-needs': 'read' },
-        h('div', {}, h('h2', {}, 'The unnamed cache'), h('p', { class: 'faint' }, 'HTTP callers use this cache. These buttons reach no other one.')),
+        h('div', {}, h('h2', {}, 'The unnamed cache'), h('p', { class: 'faint' }, 'HTTP callers use this cache. These buttons do not affect named caches.')),
         form()));
     main.append(box);
   },

@@ -115,7 +115,7 @@ function ring(shares, listing, ids) {
 const meter = (part, whole) => h('span', { class: `meter${part > 0.9 * whole ? ' full' : ''}`, role: 'img', 'aria-label': `${Math.round(100 * part / whole)} %` }, h('i', { 'width%': Math.min(100, 100 * part / whole) }));
 
 const CONTENTS = {
-  messages: 'Messages', queues: 'Queues themselves', deduplication_ids: 'Deduplication ids', idempotency_keys: 'Idempotency keys', caches: 'Caches', locks: 'Locks and sessions', answers: 'Kept answers', ticks: 'Ticks of scheduled jobs',
+  messages: 'Messages', queues: 'Queues themselves', deduplication_ids: 'Deduplication ids', idempotency_keys: 'Idempotency keys', caches: 'Caches', locks: 'Locks and sessions', answers: 'Results not yet collected', ticks: 'Ticks of scheduled jobs',
 };
 
 /** What fills the replicated state. Each bar is a share of what is used. */
@@ -141,7 +141,7 @@ function clients(status, all) {
     h('h2', {}, count(total, 'client')),
     shown.length > 0 && h('div', { class: 'scroll' }, h('table', {}, h('thead', {}, h('tr', {}, ['Name', 'Member', 'Address'].map(name => h('th', {}, name)))),
       h('tbody', {}, shown.map(client => h('tr', { 'data-key': client.id }, h('td', { title: client.id }, h('b', {}, client.name)), h('td', {}, client.member), h('td', { class: 'faint' }, client.address)))))),
-    total > shown.length && h('p', { class: 'faint' }, `${number(total - shown.length)} more ${rows.length > shown.length ? 'are not listed' : 'use members that have not told their names'}.`)];
+    total > shown.length && h('p', { class: 'faint' }, `${number(total - shown.length)} more ${rows.length > shown.length ? 'are not listed' : 'are connected to members that have not listed them'}.`)];
 }
 
 async function refresh() {
@@ -184,12 +184,12 @@ async function refresh() {
       h('td', { class: 'number' }, node ? number(Math.max(0, most - node.applied_index)) : ''),
       h('td', {}, state?.budget_bytes ? [meter(state.bytes, state.budget_bytes), ` ${bytes(state.bytes)} of ${bytes(state.budget_bytes)}`] : ''),
       h('td', { class: 'faint' }, member.address),
-      h('td', {}, member.live && member.voter && member.role !== 'leader' && h('button', { class: 'small', 'data-needs': 'admin', onclick: () => lead(member.id) }, 'Let it lead')));
+      h('td', {}, member.live && member.voter && member.role !== 'leader' && h('button', { class: 'small', 'data-needs': 'admin', onclick: () => lead(member.id) }, 'Make leader')));
   }));
 }
 
 async function lead(id) {
-  if (await frame.confirm(`Let ${id} lead?`, 'The present leader hands over once the other has all of the log. Calls wait meanwhile, a few milliseconds as a rule.', 'Hand over')) {
+  if (await frame.confirm(`Make ${id} the leader?`, 'The current leader hands over once this member has caught up. Calls wait meanwhile, usually for a few milliseconds.', 'Hand over')) {
     await frame.act(() => post('cluster/leader', { to: id }), answer => `${answer.leader} leads`);
   }
 }

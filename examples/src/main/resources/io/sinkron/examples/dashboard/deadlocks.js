@@ -74,7 +74,7 @@ function deadlockCard({ at_ms: at, cycle: steps }, label) {
       ? [h('b', { class: 'refused' }, shortened(cycle[0].name, 48)), ' was refused ', h('code', {}, shortened(cycle[0].waits_for, 48)), ` at ${clock(at)}: a cycle of ${count(cycle.length, 'owner')}.`]
       : [h('b', { class: 'refused' }, count(cycle.length, 'owner')), ' wait for each other until one gives up or loses its lock.']),
     ring(cycle, isRefused),
-    h('div', {}, sentence(cycle, isRefused), h('button', { class: 'small', onclick: event => copy(ticket(at, cycle), event.currentTarget) }, 'Copy for the ticket')));
+    h('div', {}, sentence(cycle, isRefused), h('button', { class: 'small', onclick: event => copy(ticket(at, cycle), event.currentTarget) }, 'Copy as text')));
 }
 
 module.exports = { deadlockCard };

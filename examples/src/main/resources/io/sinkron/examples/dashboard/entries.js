@@ -36,7 +36,7 @@ async function openEntry(frame, cache, asked) {
     frame.closeDetails();
     // The stored key names exactly the entry that is shown. A key that was typed may have another spelling.
     const stored = { key_base64: entry.key_base64 ?? btoa(String.fromCharCode(...new TextEncoder().encode(entry.key))) };
-    await frame.act(() => remove(entryPath(cache, stored)), answer => answer.deleted ? `Removed ${keyText(asked)} from ${cache}` : 'The entry had gone already');
+    await frame.act(() => remove(entryPath(cache, stored)), answer => answer.deleted ? `Removed ${keyText(asked)} from ${cache}` : 'The entry was already removed');
   };
   frame.closeDetails();
   frame.details(title,

@@ -5,9 +5,9 @@ const { h, show } = require('./dom.js');
 
 const ACTIONS = {
   running: [['kill', 'Kill', 'as a power failure would'], ['isolate', 'Cut off', 'no message gets in or out'], ['pause', 'Pause', 'messages and disk stand still, as in a long garbage collection']],
-  killed: [['restart', 'Start again', 'on its old files']],
-  isolated: [['heal', 'Join again', 'messages pass']],
-  paused: [['heal', 'Go on', 'where it stood']],
+  killed: [['restart', 'Start again', 'with its existing data']],
+  isolated: [['heal', 'Reconnect', 'messages pass']],
+  paused: [['heal', 'Resume', 'from where it was paused']],
 };
 const TEXT = { running: 'runs', killed: 'is dead', isolated: 'is cut off', paused: 'is paused' };
 let box;

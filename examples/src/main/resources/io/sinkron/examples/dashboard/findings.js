@@ -43,7 +43,7 @@ function headline(status, report, extra) {
   const unasked = report.not_asked.filter(id => status.members.some(member => member.id === id && member.live));
   return [
     h('h1', {}, title(status, report, findings)),
-    h('p', {}, status.leader && `${status.leader} leads in term ${status.term}. View ${status.view.epoch}.`,
+    h('p', {}, status.leader && `${status.leader} leads in term ${status.term}. Membership epoch ${status.view.epoch}.`,
       status.leader && status.tolerable_failures > 0 && ` Up to ${count(status.tolerable_failures, 'more member')} may fail.`,
       !status.leader && `${status.node} knows no leader. It shows the members that it hears as live, and the rest as it was last known.`,
       status.leader && status.members.length === 1 && ' It is the only member.',

@@ -14,6 +14,7 @@ let box;
 let frame;
 let prefix = '';
 let page = 0;
+let troubledCount = 0;
 /** The reruns that this tab has requested, by the job's name. */
 const reruns = new Map();
 
@@ -26,9 +27,16 @@ const when = millis => h('span', { title: dateTime(millis) }, relative(millis, s
 const where = run => run.host ?? run.node;
 
 /** Returns the records by name; null during an upgrade, while the server or the cluster has none. */
-const readRecords = () => allPages(`jobs?limit=1000&prefix=${segment(prefix)}`)
+const readRecords = start => allPages(`jobs?limit=1000&prefix=${segment(start)}`)
   .then(pages => new Map(pages.flatMap(each => each.jobs).map(job => [job.name, job])))
   .catch(problem => problem.status === 404 || problem.status === 400 ? null : Promise.reject(problem));
+
+/** Reads all records, and counts the jobs that need attention. */
+async function survey() {
+  const records = await readRecords('');
+  troubledCount = [...records?.values() ?? []].filter(job => job.failing || job.overdue).length;
+  return records;
+}
 
 /** Reads the first page of ticks or locks. Its find() asks the server for a name that may be on a later page. */
 async function firstPage(list, key, limit) {
@@ -62,7 +70,7 @@ function rerunText(job) {
   const run = job.last_run;
   if (job.run_requested_at_ms) return 'rerun waits for an instance';
   if (!asked) return null;
-  if (!(run?.token > asked.token)) return serverNow() - asked.at < RERUN_MILLIS && !job.paused ? 'rerun waits for an instance' : 'no instance picked the rerun up';
+  if (!(run?.token > asked.token)) return serverNow() - asked.at < RERUN_MILLIS && !job.paused ? 'rerun waits for an instance' : 'no instance picked the rerun up: none is running, or the schedule has changed since the last run';
   if (run.began_at_ms - asked.at < RERUN_MILLIS) return `rerun picked up by ${shortened(where(run), 24)}`;
   reruns.delete(job.name);
   return null;
@@ -121,7 +129,7 @@ function row(entry, hasRecords) {
 }
 
 async function refresh() {
-  const [records, ticks, locks, report] = await Promise.all([readRecords(), firstPage('ticks', 'name', MAX_TICKS), firstPage('locks', 'lock', MAX_LOCKS), get('findings?scope=cluster')]);
+  const [records, ticks, locks, report] = await Promise.all([prefix ? readRecords(prefix) : survey(), firstPage('ticks', 'name', MAX_TICKS), firstPage('locks', 'lock', MAX_LOCKS), get('findings?scope=cluster')]);
   const findings = report.findings.filter(finding => isAboutJob(finding) && finding.subject.startsWith(prefix));
   const namesOf = test => [...records?.values() ?? []].filter(test).map(job => job.name);
   const troubled = new Set([...namesOf(job => job.failing || job.overdue), ...findings.map(finding => finding.subject)]);
@@ -170,4 +178,6 @@ module.exports = {
     main.append(box);
   },
   refresh,
+  survey,
+  attention: () => [troubledCount > 0 && count(troubledCount, 'failing or overdue job')],
 };

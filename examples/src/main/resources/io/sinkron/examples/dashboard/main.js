@@ -3,6 +3,7 @@
 const { get, onStream, onUnauthorized, exists, stream, listen, noteRole } = require('./api.js');
 const { h, show, count, shortened } = require('./dom.js');
 const { brief } = require('./findings.js');
+const { surveyIfDue, reasons } = require('./attention.js');
 const waits = require('./waits.js');
 const cluster = require('./cluster.js');
 const queues = require('./queues.js');
@@ -31,6 +32,7 @@ const SOON_MILLIS = 400;
 let current = null;
 let closeCurrent = () => {};
 let streamState = 'lost';
+let findings = [];
 
 /** What pages may use of the frame. */
 const frame = {
@@ -112,6 +114,7 @@ async function refresh() {
   const results = await Promise.allSettled([refreshStatus(), page.refresh()]);
   const problem = results.find(result => result.status === 'rejected')?.reason;
   if (page === current) showProblem(problem);
+  showNavigation();
   isRefreshing = false;
   timer = setTimeout(refresh, isWanted || page !== current ? 0 : document.hidden ? 15_000 : REFRESH_MILLIS);
   isWanted = false;
@@ -138,10 +141,14 @@ async function refreshStatus() {
 
 function showStatus(status, report) {
   noteRole(status);
+  findings = report.findings;
+  surveyIfDue(pages.filter(page => page !== current), showNavigation);
+  const troubled = pages.find(page => reasons(page, []));
   const live = status.members.filter(member => member.live).length;
   show(statusBox,
-    h('span', { class: `dot ${{ well: 'good', warning: 'warn' }[report.status] ?? 'bad'}` }),
+    h('span', { class: `dot ${{ well: troubled ? 'warn' : 'good', warning: 'warn' }[report.status] ?? 'bad'}` }),
     report.findings.length > 0 && h('a', { href: '#cluster' }, h('strong', {}, brief(report.findings))),
+    !findings.length && troubled && h('a', { class: 'wide', href: `#${troubled.name}` }, h('strong', {}, `${troubled.title} need attention`)),
     status.leader ? h('span', { class: report.findings.length ? 'wide' : '' }, `${live} of ${count(status.members.length, 'member')} live`) : h('span', { class: 'wide' }, 'no leader'),
     status.leader && h('span', { class: 'wide' }, `leader ${shortened(status.leader, 16)}`),
     status.token_role && status.token_role !== 'admin' && h('span', { class: 'wide faint', title: 'The pages hide what this role may not see or do' }, `role ${status.token_role}`),
@@ -166,10 +173,7 @@ function navigate() {
     showProblem(null);
     closeCurrent = page.open(main, frame, argument) ?? (() => {});
     document.title = `${page.title} · Sinkron`;
-    for (const link of document.querySelectorAll('nav a')) {
-      if (link.hash === `#${page.name}`) link.setAttribute('aria-current', 'page');
-      else link.removeAttribute('aria-current');
-    }
+    showNavigation();
   } else {
     page.argument?.(argument);
   }
@@ -177,7 +181,11 @@ function navigate() {
 }
 
 function showNavigation() {
-  show(document.querySelector('nav'), pages.map((page, index) => h('a', { href: `#${page.name}`, title: `${page.title} (${index + 1})` }, page.title)));
+  show(document.querySelector('nav'), pages.map((page, index) => {
+    const why = reasons(page, findings);
+    const label = why ? `${page.title}: ${why}` : page.title;
+    return h('a', { href: `#${page.name}`, class: why ? 'attention' : null, title: `${label} (${index + 1})`, 'aria-label': label, 'aria-current': page === current && 'page' }, page.title);
+  }));
 }
 
 function switchTheme() {
@@ -211,7 +219,6 @@ listen(refreshSoon);
 window.addEventListener('hashchange', navigate);
 document.addEventListener('visibilitychange', () => document.hidden || refresh());
 
-showNavigation();
 navigate();
 stream();
 exists('demo/faults').then(isDemo => {
@@ -219,5 +226,4 @@ exists('demo/faults').then(isDemo => {
   pages.push(faults);
   showNavigation();
   if (location.hash === '#faults') navigate();
-  else document.querySelector(`nav a[href="#${current.name}"]`)?.setAttribute('aria-current', 'page');
 });

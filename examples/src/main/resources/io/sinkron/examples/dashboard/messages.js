@@ -82,8 +82,8 @@ function line(message, queue, view, deliverNow) {
       reason && h('span', { class: 'reason' }, shortened(reason, 120)),
       view === 'delayed' && !isMoving && dueLine(message, deliverNow)),
     h('dl', {}, isDead ? logHints(message) : fact('Sent', dateTime(message.enqueued_at_ms)),
-      fact(isDead ? 'Id since the move' : 'Id', h('code', {}, message.id)),
-      (message.deliveries > 0 || !(reason || isMoving)) && fact(reason ? 'Deliveries since the move' : 'Deliveries', message.deliveries),
+      fact(isDead ? 'Id in this queue' : 'Id', h('code', {}, message.id)),
+      (message.deliveries > 0 || !(reason || isMoving)) && fact(reason ? 'Deliveries from this queue' : 'Deliveries', message.deliveries),
       fact('Priority', message.priority), message.group && fact('Group', message.group),
       Object.entries(message.headers).map(([name, value]) => fact(name, value))),
     h('pre', {}, message.body ?? message.body_base64));
@@ -118,7 +118,7 @@ function openMessages(frame, name, view) {
       if (mine !== loads) return;
       [queue, view, cursors, messages] = [now, nextView, nextCursors, page.messages];
       show(views, Object.entries(VIEWS).map(([key, title]) => h('button', { class: 'small', 'aria-pressed': String(key === view), onclick: () => load(key, ['']) }, `${title} ${number(queue[key])}`)));
-      show(about, view === 'dead' ? explanation(queue) : 'Looking at messages delivers nothing.');
+      show(about, view === 'dead' ? explanation(queue) : 'Viewing messages does not consume them.');
       list.replaceChildren(...messages.map(message => line(message, name, view, deliverNow)), messages.length ? '' : page.next ? 'None on this page' : 'No messages');
       show(pages, pager(`Page ${cursors.length}`, cursors.length > 1 && (() => load(view, cursors.slice(0, -1))), page.next && (() => load(view, [...cursors, page.next]))));
       showActions();

@@ -111,8 +111,12 @@ function role(queue) {
 /** Dead letters wait for an operator, so only other queues can lack a consumer. */
 const isStuck = queue => queue.oldest_age_ms > 60_000 && queue.ready > 0 && !sources.has(queue.queue);
 
+/** The statistics have no sizes, so this can't see that a queue has reached its max_bytes. */
+const isFull = queue => queue.settings.max_length > 0 && depth(queue) >= queue.settings.max_length;
+
 /** Returns a queue's worst trouble, if it has any. */
 function trouble(queue) {
+  if (isFull(queue)) return { rank: 6, severity: 'error', text: sources.has(queue.queue) ? 'full, dead letters wait' : queue.paused ? 'full, paused' : 'full' };
   if (queue.ready > 0 && sources.has(queue.queue)) return { rank: 5, severity: 'error', text: 'dead letters wait' };
   if (queue.dead > 0 && sampled.queues.get(queue.settings.dead_letter)?.ready > 0) return { rank: 4, severity: 'error', text: 'messages died' };
   if (queue.paused) return { rank: 2, severity: 'warning', text: 'paused' };
@@ -137,6 +141,7 @@ function card(queue) {
   return h('article', { class: 'card queue', 'data-key': queue.queue },
     h('div', { class: 'bar' }, h('h2', { title: queue.queue }, shortened(queue.queue, 44)), h('span', { class: 'faint' }, `at ${queue.owner}`, queue.oldest_age_ms > 0 && `, oldest ${duration(queue.oldest_age_ms)}`)),
     role(queue),
+    isFull(queue) && h('p', {}, h('b', { class: 'error' }, 'Full'), `: the queue has reached its max_length of ${number(queue.settings.max_length)}, and refuses new messages.`),
     flow(queue, samples.at(-1)),
     charts(samples),
     h('div', { class: 'buttons left', 'data-needs': 'read' },
@@ -214,7 +219,7 @@ function draw() {
 }
 
 /** Reads all queues, because the search, the order and the totals concern all. */
-async function refresh() {
+async function read() {
   const began = performance.now();
   if (began >= restsUntil) {
     const answers = await allPages('queues?limit=1000');
@@ -227,7 +232,19 @@ async function refresh() {
     if (answers.length > 1) restsUntil = performance.now() + REST_FACTOR * (performance.now() - began);
     sample();
   }
+}
+
+async function refresh() {
+  await read();
   draw();
+}
+
+/** Says why this page needs attention, as of the last read. */
+function attention() {
+  const dead = queues.filter(queue => sources.has(queue.queue)).reduce((sum, queue) => sum + queue.ready, 0);
+  const full = queues.filter(isFull).length;
+  const unconsumed = queues.filter(queue => isStuck(queue) && !queue.in_flight && !queue.paused).length;
+  return [dead > 0 && deadLettersWait(dead), full > 0 && count(full, 'full queue'), unconsumed > 0 && `${count(unconsumed, 'queue')} not consumed`];
 }
 
 function search(text) {
@@ -254,5 +271,7 @@ module.exports = {
     search(name || filter);
   },
   argument: search,
+  survey: read,
+  attention,
   refresh,
 };

@@ -126,7 +126,7 @@ async function describe(node) {
     h('dl', {},
       h('dt', {}, 'Owner'), h('dd', {}, node.owner),
       session?.label && [h('dt', {}, 'Label'), h('dd', {}, session.label)],
-      h('dt', {}, 'Node'), h('dd', {}, session?.node ?? 'session is over'),
+      h('dt', {}, 'Node'), h('dd', {}, session?.node ?? 'session has ended'),
       h('dt', {}, 'Session'), h('dd', {}, h('code', {}, node.session)),
       session && [h('dt', {}, 'Time to live'), h('dd', {}, duration(session.ttl_ms))]),
     h('h3', {}, 'Holds'), mine(session?.holds).length
@@ -151,7 +151,7 @@ function lockDetails(lock) {
 
 async function forceRelease(name) {
   const agreed = await frame.confirm(`Release ${name} by force?`,
-    'Its holders lose the lock at once and are not asked. What they write from now on is refused only where the fencing token is checked.', 'Force release');
+    'Its holders lose the lock immediately, but may still be working. Only systems that check the fencing token reject their writes.', 'Force release');
   if (!agreed) return;
   await frame.act(() => remove(`locks/${segment(name)}`), done => `${name}: ${count(done.released.length, 'hold')} ended`);
   frame.closeDetails();
@@ -179,13 +179,13 @@ async function refresh() {
   show(box.querySelector('.standing'), standing.slice(0, MAX_DEADLOCKS).map(cycle => deadlockCard({ cycle: cycle.map(edge => ({ ...edge.from, waits_for: edge.lock })) }, label)));
   draw();
   const omitted = waiting.size - names.length;
-  show(box.querySelector('.omitted'), omitted > 0 && `The ${MAX_LOCKS} locks with the most waiters are drawn; ${count(omitted, 'more lock')} have some.`);
+  show(box.querySelector('.omitted'), omitted > 0 && `The ${MAX_LOCKS} locks with the most waiters are drawn; ${count(omitted, 'more lock')} with waiters omitted.`);
   const deadlocks = waits.deadlocks.slice(-MAX_DEADLOCKS).reverse();
   const key = deadlocks.map(deadlock => `${deadlock.at_ms}${deadlock.cycle[0]?.session}`).join();
   const rings = box.querySelector('.rings');
   if (rings.dataset.key !== key) {
     rings.dataset.key = key;
-    show(rings, deadlocks.length ? deadlocks.map(deadlock => deadlockCard(deadlock, label)) : h('p', { class: 'faint' }, 'None so far. An acquire that would close a cycle is refused at once, and the cycle stays here.'));
+    show(rings, deadlocks.length ? deadlocks.map(deadlock => deadlockCard(deadlock, label)) : h('p', { class: 'faint' }, 'None so far. A lock request that would cause a deadlock is refused, and is listed here.'));
   }
   show(box.querySelector('tbody'), all.locks.map(lock => h('tr', { 'data-key': lock.lock },
     h('td', { class: 'text' }, h('button', { class: 'link', title: lock.lock, onclick: () => describe({ kind: 'lock', lock: lock.lock }) }, shortened(lock.lock, 60))),

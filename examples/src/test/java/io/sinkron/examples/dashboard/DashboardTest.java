@@ -558,6 +558,53 @@ class DashboardTest {
         }
     }
 
+    @Test
+    void theStartPageMarksTheTabsThatNeedAttentionWithoutReadingQueuesAtEachRefresh() throws Exception {
+        try (LocalNodes own = LocalNodes.start(1, new Specification());
+                Sinkron shop =
+                        client("shop", own.library().cluster().members().get(0).address())) {
+            shop.awaitReady(Duration.ofMinutes(1));
+            runDaily(shop, "billing", (due, lock) -> {
+                throw new IllegalStateException("expected by the test");
+            });
+            ApiCaller api = own.node(0);
+            api.call("PUT", "/queues/payments", "{'dead_letter':'failed'}");
+            failOne(api, "payments", "'dead_letter':true");
+            api.call("PUT", "/queues/mails", "{'max_length':1}");
+            shop.queue("mails", Codec.utf8()).send("hello");
+            Browser.await(
+                    "the failures",
+                    () -> api.call("GET", "/jobs/billing")
+                                    .body()
+                                    .path("failing")
+                                    .asBoolean()
+                            && api.call("GET", "/queues/failed")
+                                            .body()
+                                            .path("ready")
+                                            .asInt()
+                                    == 1);
+
+            browser.open(api.url() + "/?theme=light", WIDE);
+            browser.awaitText("nav .attention[title*='1 dead letter waits, 1 full queue']", "Queues");
+            browser.awaitText("nav .attention[title*='1 failing']", "Jobs");
+            browser.awaitText(".status", "Queues need attention");
+            assertEquals(List.of(), browser.texts(".status .dot.good"));
+            String requests = "performance.getEntries().filter(each => each.name.includes(arguments[0])).length";
+            Browser.await(
+                    "four refreshes",
+                    () -> browser.evaluate(requests, "/findings").asInt() >= 4);
+            assertEquals(1, browser.evaluate(requests, "/queues?").asInt());
+
+            go("queues", "tr[data-key=mails]", "full");
+            picture("attention", WIDE);
+            api.call("DELETE", "/queues/mails/messages").is(200);
+            api.call("DELETE", "/queues/failed/messages").is(200);
+            Browser.await("one mark", () -> browser.texts("nav .attention").equals(List.of("Jobs")));
+            noScriptHasFailed();
+            open("waits", WIDE, "h1", "");
+        }
+    }
+
     private static void failOne(ApiCaller api, String queue, String how) {
         String path = "/queues/" + queue;
         String headers = "{'traceparent':'00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'}";
@@ -674,7 +721,7 @@ class DashboardTest {
         "monitor,''",
         "read,Messages;Show entry;Get",
         "write,Messages;Send a message;Pause;Purge;Show entry;Get;Put;Remove",
-        "admin,Force release;Let it lead;Messages;Send a message;Pause;Purge;Empty;Show entry;Get;Put;Remove"
+        "admin,Force release;Make leader;Messages;Send a message;Pause;Purge;Empty;Show entry;Get;Put;Remove"
     })
     void thePagesOfferOnlyWhatTheRoleAllows(String role, String buttons, @TempDir Path own) throws Exception {
         try (TokenServers servers = new TokenServers(2, own, TokenServers.EACH_ROLE)) {
