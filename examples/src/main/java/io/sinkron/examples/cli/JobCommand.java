@@ -158,6 +158,7 @@ final class JobCommand {
     @Command(name = "run", description = "Runs a job's latest tick again, and waits until an instance has started it.")
     static final class Run extends OfJob {
         private static final Duration POLL = Duration.ofMillis(250);
+        private static final long EXPLAIN_MILLIS = 10_000;
 
         private final Streams terminal;
 
@@ -189,18 +190,38 @@ final class JobCommand {
             terminal.err().println("Requested a run. Waiting for an instance to pick it up.");
             long before = job.at("/last_run/token").asLong();
             long requestedNanos = System.nanoTime();
+            boolean isExplained = false;
             while (job.has("run_requested_at_ms") || job.at("/last_run/token").asLong() <= before) {
-                if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - requestedNanos) >= waitMillis) {
-                    throw new CommandFailure(
-                            job.has("run_requested_at_ms")
-                                    ? "no instance has picked the request up yet; it stays open for up to a minute"
-                                    : "no instance has reported a run, and the request has ended; check that an"
-                                            + " instance with release 0.7.0 or later schedules " + quoted(name));
+                long waitedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - requestedNanos);
+                if (waitedMillis >= waitMillis) {
+                    String state = job.has("run_requested_at_ms")
+                            ? "no instance has picked the request up yet; it stays open for up to a minute. "
+                            : "no instance has reported a run, and the request has ended. ";
+                    throw new CommandFailure(state + whyNotRun(job));
+                } else if (waitedMillis >= EXPLAIN_MILLIS && !isExplained) {
+                    isExplained = true;
+                    terminal.err().println("Still waiting. " + whyNotRun(job) + ".");
                 }
                 LockSupport.parkNanos(POLL.toNanos());
                 job = api.call("GET", path(""), null);
             }
             return job;
+        }
+
+        /** An instance doesn't report that it declines a request, so this infers the cause from the job's record. */
+        private static String whyNotRun(JsonNode job) {
+            if (job.path("paused").asBoolean()) {
+                return "The job was paused meanwhile";
+            } else if (job.path("overdue").asBoolean()) {
+                return "The job is overdue too, so check that an instance that schedules it is running";
+            } else if (!job.has("next_due_ms")) {
+                return "No instance has announced a next tick: the schedule has ended, or the job is run by direct calls"
+                        + " of runOnce or by a release before 0.7.0";
+            }
+            return "If the job's schedule has changed since its last run, a @RunOnce job can't be rerun before its"
+                    + " next tick at " + time(job.path("next_due_ms"))
+                    + ", and its instances log that. Otherwise check that an instance is running, and that its"
+                    + " scheduler has a free thread";
         }
 
         private boolean confirm() {

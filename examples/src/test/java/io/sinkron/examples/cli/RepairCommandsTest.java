@@ -151,7 +151,13 @@ class RepairCommandsTest {
                 "last error +IllegalStateException at \\S+");
         assertTrue(run(1, "job run shop:a/b --yes").contains("is paused"));
         assertFalse(json("job resume shop:a/b").path("paused").asBoolean());
-        assertTrue(run(1, "job run shop:a/b --yes --wait-ms=300").contains("no instance has picked the request up"));
+        String unanswered = run(1, "job run shop:a/b --yes --wait-ms=300");
+        assertTrue(unanswered.contains("no instance has picked the request up"), unanswered);
+        assertTrue(unanswered.contains("schedule has changed") && !unanswered.contains("release"), unanswered);
+        node.locks().runOnce("direct", 1, lock -> {});
+        assertTrue(run(1, "job run direct --yes --wait-ms=0").contains("direct calls of runOnce"));
+        run(0, "job forget direct");
+        node.locks().administration().forgetTick("direct");
         assertPrints("job forget shop:a/b", "Deleted the record of 'shop:a/b'.");
         assertTrue(run(1, "job show shop:a/b").contains("no-such-job"));
     }
