@@ -248,7 +248,7 @@ final class LogScan {
 
         private String incarnation(Slot.Valid record) {
             if (record.index() < state.incarnation()) {
-                return "incarnation " + record.index() + " after " + state.incarnation();
+                return "the records are out of order: incarnation " + record.index() + " after " + state.incarnation();
             }
             state.started(record.index());
             state.ownedBy(StandardCharsets.UTF_8.decode(record.payload()).toString());
@@ -257,11 +257,12 @@ final class LogScan {
 
         private String hardState(Slot.Valid record) {
             if (record.term() < state.hardState().term()) {
-                return "term " + record.term() + " after " + state.hardState().term();
+                return "the records are out of order: term " + record.term() + " after "
+                        + state.hardState().term();
             }
             ByteBuffer payload = record.payload();
             if (payload.remaining() < Long.BYTES) {
-                return "a hard state of " + payload.remaining() + " bytes";
+                return "the record of the term and vote has the invalid size of " + payload.remaining() + " bytes";
             }
             long cluster = payload.getLong();
             String candidate = StandardCharsets.UTF_8.decode(payload).toString();
@@ -270,7 +271,7 @@ final class LogScan {
                 state.voted(new HardState(record.term(), votedFor, record.index(), cluster));
                 return null;
             } catch (IllegalArgumentException e) {
-                return "an impossible hard state: " + e.getMessage();
+                return "the record of the term and vote is invalid: " + e.getMessage();
             }
         }
 
@@ -327,7 +328,7 @@ final class LogScan {
 
         private String reset(Slot.Valid record) {
             if (record.index() < 1) {
-                return "reset behind snapshot " + record.index();
+                return "found an invalid record that resets the log to snapshot " + record.index();
             }
             headers.reset(record.index(), 0, 0);
             memberships.clear();

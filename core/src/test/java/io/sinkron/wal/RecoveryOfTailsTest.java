@@ -205,8 +205,8 @@ class RecoveryOfTailsTest {
         assertNonsense(end, RecordType.TRUNCATE, 8, 0, new byte[0], "truncation from 8");
         assertNonsense(end, RecordType.HARD_STATE, 0, 0, new byte[8], "term 0 after 1");
         assertNonsense(
-                end, RecordType.HARD_STATE, 0, 2, new byte[] {0, 0, 0, 0, 0, 0, 0, 0, '/'}, "an impossible hard state");
-        assertNonsense(end, RecordType.HARD_STATE, 0, 2, new byte[7], "a hard state of 7 bytes");
+                end, RecordType.HARD_STATE, 0, 2, new byte[] {0, 0, 0, 0, 0, 0, 0, 0, '/'}, "term and vote is invalid");
+        assertNonsense(end, RecordType.HARD_STATE, 0, 2, new byte[7], "invalid size of 7 bytes");
         assertNonsense(end, RecordType.INCARNATION, 0, 0, new byte[0], "incarnation 0 after 1");
         assertNonsense(end, RecordType.RESET, 0, 0, new byte[0], "reset");
         assertNonsense(end, RecordType.SEGMENT, 7, 0, new byte[16], "only the first one");

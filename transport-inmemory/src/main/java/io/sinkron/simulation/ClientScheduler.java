@@ -88,7 +88,7 @@ final class ClientScheduler extends AbstractExecutorService implements Scheduled
         @Override
         public V get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
             if (!platform.await(end, unit.toNanos(timeout))) {
-                throw new TimeoutException("not done after " + timeout + " " + unit);
+                throw new TimeoutException("the simulated task did not finish within " + timeout + " " + unit);
             }
             return super.get();
         }

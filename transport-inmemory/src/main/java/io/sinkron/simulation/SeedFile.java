@@ -54,7 +54,8 @@ final class SeedFile {
         try {
             return Long.parseLong(text);
         } catch (NumberFormatException e) {
-            throw new IllegalStateException("the line '" + line + "' of " + path + " has no seed", e);
+            throw new IllegalStateException(
+                    "the line '" + line + "' in the file of failed seeds, " + path + ", has no seed", e);
         }
     }
 
@@ -75,7 +76,7 @@ final class SeedFile {
         try {
             Files.writeString(path, line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         } catch (IOException e) {
-            throw new UncheckedIOException("seed " + seed + " can't be added to " + path, e);
+            throw new UncheckedIOException("cannot record the failed seed " + seed + " in " + path, e);
         }
     }
 }

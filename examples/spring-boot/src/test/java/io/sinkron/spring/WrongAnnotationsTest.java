@@ -50,7 +50,7 @@ class WrongAnnotationsTest {
         void writeATime() {}
 
         @WithLock(value = "a", maxWait = "1h")
-        void allowedAre() {}
+        void mustBeBetween() {}
 
         @WithLock("${missing}")
         void couldNotResolvePlaceholder() {}
@@ -73,7 +73,7 @@ class WrongAnnotationsTest {
         void othersNeedHeader(String value, String tenant) {}
 
         @QueueListener("a")
-        void isAText(String value, @Header("at") Runnable at) {}
+        void isAString(String value, @Header("at") Runnable at) {}
 
         @RunOnce
         void addScheduled() {}

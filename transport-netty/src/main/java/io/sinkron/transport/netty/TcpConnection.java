@@ -171,7 +171,7 @@ final class TcpConnection implements Connection, Backlog.Holder {
         decoder.admitted();
         opened.pipeline().replace(handshake.handler(), null, new Reader(decoder));
         if (!shared.tell(listener -> listener.opened(this))) {
-            end("the listener failed");
+            end("internal error while handling the connection");
         }
     }
 
@@ -319,7 +319,7 @@ final class TcpConnection implements Connection, Backlog.Holder {
             Message message = shared.context().codec().decode(body, version);
             shared.received(loop);
             if (!shared.tell(listener -> listener.received(TcpConnection.this, message, bytes))) {
-                end("the listener failed");
+                end("internal error while handling the connection");
             }
         }
 

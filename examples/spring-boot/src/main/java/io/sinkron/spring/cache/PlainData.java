@@ -123,8 +123,11 @@ final class PlainData {
 
     private static void checkObject(Object value) {
         Class<?> type = value.getClass();
-        require(ValueFields.haveWholeState(type), value, "has state that can't be compared");
-        require(!(value instanceof Iterable || value instanceof Iterator), value, "may load or consume its elements");
+        require(ValueFields.haveWholeState(type), value, "has state that can't be compared with a copy from JSON");
+        require(
+                !(value instanceof Iterable || value instanceof Iterator),
+                value,
+                "cannot be inspected without loading or consuming its elements");
         require(
                 !ValueFields.isProxy(type)
                         && ValueFields.of(type).stream()

@@ -143,6 +143,6 @@ public final class JobSubscription {
     }
 
     private static InterruptedException cancelled() {
-        return new InterruptedException("the subscription to the job was cancelled");
+        return new InterruptedException("the reactive job's subscription was cancelled");
     }
 }
