@@ -55,7 +55,7 @@ public final class FailingCalls {
         // A hung disk leaves a node ready for locks, for the sake of keepalives. Other calls of locks need a write.
         return finding.stops(service)
                 || FindingCode.DISK_HANGS.matches(finding)
-                || (FindingCode.MEMBER_UNREACHABLE.matches(finding)
+                || ((FindingCode.MEMBER_UNREACHABLE.matches(finding) || FindingCode.TAKEOVER_DELAYED.matches(finding))
                         && finding.services().contains(service));
     }
 

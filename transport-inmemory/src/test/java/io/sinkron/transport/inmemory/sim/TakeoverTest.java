@@ -4,10 +4,12 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.FindingCode;
 import io.sinkron.ShutdownReport;
+import io.sinkron.UnavailableException;
 import io.sinkron.cache.Durability;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import java.time.Duration;
@@ -127,6 +129,11 @@ class TakeoverTest {
     void theWaitEndsWithAWarningIfTheMemberIsTooFarBehind() {
         crashBesideALaggingMember(45);
         Duration crash = five.now();
+        five.pass(ofSeconds(2));
+        var miss = assertThrows(
+                UnavailableException.class,
+                () -> five.run(1, () -> writes.cache(1).get("absent")));
+        assertTrue(miss.getMessage().contains("[takeover-delayed]"), miss.getMessage());
         five.until(() -> finds(1, FindingCode.CACHE_LOST_WRITES));
         SimulatedNodes.assertBetween(ofSeconds(15), ofSeconds(18), five.now().minus(crash));
     }
