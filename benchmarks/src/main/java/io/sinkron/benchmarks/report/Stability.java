@@ -65,13 +65,21 @@ final class Stability {
         quick.add("-XX:TieredStopAtLevel=1");
         Restart ours = restart(Servers.launcher());
         Restart other = restart(quick);
-        String verdict = Mark.verdict(ours.elections() <= other.elections() && ours.failures() <= other.failures());
+        String verdict = Mark.verdict(ours.restarted() == Servers.NODES
+                && ours.elections() <= other.elections()
+                && ours.failures() <= other.failures());
         return List.of(new Mark("a rolling restart", ours.text(), "only C1: " + other.text(), "", "no more", verdict));
     }
 
-    private record Restart(long elections, long failures, long calls) {
+    private record Restart(int restarted, long elections, long failures, long calls) {
         String text() {
-            return String.format(Locale.ROOT, "%d elections, %d of %,d calls failed", elections, failures, calls);
+            return String.format(
+                    Locale.ROOT,
+                    "%d of 3 servers returned, %d elections, %d of %,d calls failed",
+                    restarted,
+                    elections,
+                    failures,
+                    calls);
         }
     }
 
@@ -86,19 +94,22 @@ final class Stability {
             FutureTask<Window> window =
                     new FutureTask<>(() -> load.run(RESTART_CALLERS, 0, Effort.LONG.patienceMillis()));
             new Thread(window, "load").start();
+            int restarted = 0;
             try {
-                for (int i = 1; i <= Servers.NODES; i++) {
-                    Process server = work.servers.process((leader + i) % Servers.NODES);
+                for (; restarted < Servers.NODES; restarted++) {
+                    Process server = work.servers.process((leader + 1 + restarted) % Servers.NODES);
                     server.destroy();
                     server.waitFor();
                     work.servers.startAll();
                     Thread.sleep(RESTART_PAUSE_MILLIS);
                 }
+            } catch (IOException notReady) {
+                System.out.println("  " + notReady.getMessage());
             } finally {
                 load.stop();
             }
             long failures = window.get().failed();
-            return new Restart(highest("term", work.servers) - term, failures, load.started() - calls);
+            return new Restart(restarted, highest("term", work.servers) - term, failures, load.started() - calls);
         }
     }
 
