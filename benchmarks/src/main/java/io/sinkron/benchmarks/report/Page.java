@@ -39,6 +39,11 @@ final class Page {
         more.forEach(mark -> marks.add(mark.row()));
     }
 
+    void addChart(String name, String title, String svg) {
+        charts.put(name + ".svg", svg);
+        summaries.addAll(List.of("", "### " + title, "", "![" + title + "](charts/" + name + ".svg)"));
+    }
+
     /** Returns the table of marks. */
     String marks() {
         return "\n" + Mark.HEAD + "\n" + String.join("\n", marks);

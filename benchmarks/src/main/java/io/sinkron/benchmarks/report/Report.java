@@ -23,7 +23,8 @@ import java.util.regex.Pattern;
 
 /**
  * Measures server processes, runs the contests, and writes a page to {@code benchmarks/target/report}. {@code --short}
- * has all marks and takes about 30 minutes; {@code docs/benchmarks.md} quotes from such a run.
+ * has all marks but those of {@code overload}, and takes about 30 minutes; {@code docs/benchmarks.md} quotes from such
+ * a run.
  *
  * <pre>
  * report [--short] [--only=EXPRESSION] [--seconds=N] [--release=JAR]... [--redis=URI] [--out=FILE]
@@ -123,6 +124,7 @@ public final class Report {
         part(IdleClients.NAME, IdleClients.TITLE, () -> IdleClients.measure(isShort ? 10_000 : 30_000, LOG));
         part(CacheBesideQueue.NAME, CacheBesideQueue.TITLE, CacheBesideQueue::measure);
         part(Copies.NAME, Copies.TITLE, () -> Copies.measure(directory, LOG));
+        overload();
         RedisServers redis = RedisServers.start(givenRedis, directory);
         if (!redis.uri().isEmpty()) {
             page.addCondition("Redis " + redis.version() + ".");
@@ -134,6 +136,19 @@ public final class Report {
         page.addCondition("The run took " + elapsedSeconds() + " s.");
         page.write();
         System.out.println(page.marks());
+    }
+
+    private void overload() throws IOException, InterruptedException {
+        OverloadChart chart = new OverloadChart();
+        for (Overload.Subject subject : Overload.SUBJECTS) {
+            String name = "overload-" + subject.name();
+            if (isChosen(name, false)) {
+                part(name, "Overload of " + subject.title(), () -> Overload.measure(subject, chart));
+            }
+        }
+        if (!chart.isEmpty()) {
+            page.addChart("overload", "Successful calls under overload", chart.svg());
+        }
     }
 
     /** With {@code --only}, the short report also has the parts of the long one. */

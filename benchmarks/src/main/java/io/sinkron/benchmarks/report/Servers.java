@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -34,6 +35,7 @@ final class Servers implements AutoCloseable {
     private static final long RETRY_MILLIS = 20;
 
     private final List<String> program;
+    private final IntUnaryOperator proxy;
     private final Process[] processes = new Process[NODES];
 
     /** The HTTP ports, then those between the nodes. */
@@ -52,7 +54,13 @@ final class Servers implements AutoCloseable {
      * @param program the words of the command before {@code server}
      */
     Servers(List<String> program) throws IOException, InterruptedException {
+        this(program, port -> port);
+    }
+
+    /** Starts servers that members and Java clients reach through the port that a function returns for the real one. */
+    Servers(List<String> program, IntUnaryOperator proxy) throws IOException, InterruptedException {
         this.program = program;
+        this.proxy = proxy;
         try {
             startAll();
         } catch (IOException | InterruptedException e) {
@@ -83,11 +91,13 @@ final class Servers implements AutoCloseable {
 
     /** Starts the servers that don't run, and waits until all serve. */
     void startAll() throws IOException, InterruptedException {
-        String members = LoopbackCluster.members(ports.subList(NODES, 2 * NODES));
+        String members = LoopbackCluster.members(
+                ports.stream().skip(NODES).map(proxy::applyAsInt).toList());
         for (int i = 0; i < NODES; i++) {
             if (processes[i] == null || !processes[i].isAlive()) {
                 List<String> command = new ArrayList<>(program);
                 command.addAll(List.of("server", "--id", id(i), "--peers", members));
+                command.addAll(List.of("--bind", "127.0.0.1:" + ports.get(NODES + i)));
                 command.addAll(List.of("--http", "127.0.0.1:" + ports.get(i)));
                 command.addAll(List.of("--data-dir", directory.resolve(id(i)).toString()));
                 processes[i] = new ProcessBuilder(command)
@@ -118,7 +128,10 @@ final class Servers implements AutoCloseable {
 
     /** Returns the addresses for Java clients. */
     List<String> addresses() {
-        return ports.stream().skip(NODES).map(port -> "127.0.0.1:" + port).toList();
+        return ports.stream()
+                .skip(NODES)
+                .map(port -> "127.0.0.1:" + proxy.applyAsInt(port))
+                .toList();
     }
 
     int httpPort(int node) {

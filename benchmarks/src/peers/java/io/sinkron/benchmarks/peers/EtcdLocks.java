@@ -6,9 +6,11 @@ import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnknownFieldSet.Field;
 import io.grpc.MethodDescriptor;
 import io.sinkron.benchmarks.report.Contender;
+import io.sinkron.benchmarks.report.OverloadTarget;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -25,9 +27,14 @@ public abstract class EtcdLocks implements Contender {
     private static final long LEASE = 1;
     private static final long LEASE_SECONDS = 3_600;
 
-    final EtcdMembers members = new EtcdMembers();
+    final EtcdMembers members;
 
     EtcdLocks() throws IOException {
+        this(port -> port);
+    }
+
+    EtcdLocks(IntUnaryOperator proxy) throws IOException {
+        members = new EtcdMembers(proxy);
         members.call(0, GRANT, new Message().with(1, LEASE_SECONDS).with(2, LEASE).encoded()).join();
     }
 
@@ -42,6 +49,28 @@ public abstract class EtcdLocks implements Contender {
             return members.call(caller, LOCK, lock).thenCompose(locked -> {
                 ByteString key = field(locked, 2).getLengthDelimitedList().get(0);
                 return members.call(caller, UNLOCK, new Message().with(1, key).encoded());
+            });
+        }
+    }
+
+    /** The lock service in the part {@code overload}. */
+    public static final class Overloaded extends EtcdLocks implements OverloadTarget {
+        /** Starts the members behind proxies. */
+        public Overloaded(IntUnaryOperator proxy) throws IOException {
+            super(proxy);
+        }
+
+        @Override
+        public CompletionStage<?> lock(int client, long number) {
+            return operate(client, number);
+        }
+
+        @Override
+        public CompletionStage<?> operate(long caller, long number) {
+            Message lock = new Message().with(1, ByteString.copyFromUtf8("lock-" + number)).with(2, LEASE);
+            return members.call(caller, LOCK, lock.encoded(), TIMEOUT).thenAccept(locked -> {
+                ByteString key = field(locked, 2).getLengthDelimitedList().get(0);
+                var unused = members.call(caller, UNLOCK, new Message().with(1, key).encoded());
             });
         }
     }

@@ -15,9 +15,12 @@ import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -34,23 +37,26 @@ final class EtcdMembers implements AutoCloseable {
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final Path directory = Files.createTempDirectory("etcd");
 
-    EtcdMembers() throws IOException {
+    /** @param proxy returns the port through which members and clients reach a real one */
+    EtcdMembers(IntUnaryOperator proxy) throws IOException {
         List<Integer> ports = LoopbackCluster.freePorts(2 * COUNT);
         String cluster = IntStream.range(0, COUNT)
-                .mapToObj(i -> "e" + i + "=" + url(ports.get(COUNT + i)))
+                .mapToObj(i -> "e" + i + "=" + url(proxy.applyAsInt(ports.get(COUNT + i))))
                 .collect(Collectors.joining(","));
         for (int i = 0; i < COUNT; i++) {
             String clients = url(ports.get(i));
             String peers = url(ports.get(COUNT + i));
+            String advertised = url(proxy.applyAsInt(ports.get(COUNT + i)));
+            int port = proxy.applyAsInt(ports.get(i));
             List<String> command = new ArrayList<>(List.of("etcd", "--name", "e" + i, "--initial-cluster", cluster));
             command.addAll(List.of("--data-dir", directory.resolve("e" + i).toString()));
             command.addAll(List.of("--listen-client-urls", clients, "--advertise-client-urls", clients));
-            command.addAll(List.of("--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers));
+            command.addAll(List.of("--listen-peer-urls", peers, "--initial-advertise-peer-urls", advertised));
             processes.add(new ProcessBuilder(command)
                     .redirectErrorStream(true)
                     .redirectOutput(Redirect.DISCARD)
                     .start());
-            channels.add(Grpc.newChannelBuilderForAddress("127.0.0.1", ports.get(i), InsecureChannelCredentials.create())
+            channels.add(Grpc.newChannelBuilderForAddress("127.0.0.1", port, InsecureChannelCredentials.create())
                     .proxyDetector(address -> null)
                     .directExecutor()
                     .disableRetry()
@@ -72,9 +78,19 @@ final class EtcdMembers implements AutoCloseable {
 
     /** Calls the member of a caller. */
     CompletableFuture<byte[]> call(long caller, MethodDescriptor<byte[], byte[]> method, byte[] request) {
+        return call(caller, method, request, OPTIONS);
+    }
+
+    /** Calls the member of a caller, with a deadline that the member learns too. */
+    CompletableFuture<byte[]> call(long caller, MethodDescriptor<byte[], byte[]> method, byte[] request, Duration time) {
+        return call(caller, method, request, OPTIONS.withDeadlineAfter(time.toNanos(), TimeUnit.NANOSECONDS));
+    }
+
+    private CompletableFuture<byte[]> call(
+            long caller, MethodDescriptor<byte[], byte[]> method, byte[] request, CallOptions options) {
         CompletableFuture<byte[]> answer = new CompletableFuture<>();
         ManagedChannel channel = channels.get((int) (caller % COUNT));
-        ClientCalls.asyncUnaryCall(channel.newCall(method, OPTIONS), request, new StreamObserver<byte[]>() {
+        ClientCalls.asyncUnaryCall(channel.newCall(method, options), request, new StreamObserver<byte[]>() {
             @Override
             public void onNext(byte[] message) {
                 answer.complete(message);

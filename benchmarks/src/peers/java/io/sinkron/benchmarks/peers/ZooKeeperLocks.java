@@ -2,6 +2,7 @@ package io.sinkron.benchmarks.peers;
 
 import io.sinkron.benchmarks.LoopbackCluster;
 import io.sinkron.benchmarks.report.Contender;
+import io.sinkron.benchmarks.report.OverloadTarget;
 import io.sinkron.benchmarks.report.Worker;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -9,13 +10,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.IntUnaryOperator;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.api.transaction.CuratorOp;
 import org.apache.curator.framework.recipes.locks.InterProcessMutex;
 import org.apache.curator.retry.RetryOneTime;
+import org.apache.zookeeper.AsyncCallback;
 import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.server.quorum.QuorumPeerMain;
 import org.jspecify.annotations.NullMarked;
 
@@ -32,11 +39,16 @@ public abstract class ZooKeeperLocks implements Contender {
     private final Path directory = Files.createTempDirectory("zookeeper");
 
     ZooKeeperLocks() throws IOException, InterruptedException {
+        this(port -> port);
+    }
+
+    /** @param proxy returns the port through which servers and clients reach a real one */
+    ZooKeeperLocks(IntUnaryOperator proxy) throws IOException, InterruptedException {
         List<Integer> ports = LoopbackCluster.freePorts(3 * COUNT);
         for (int i = 0; i < COUNT; i++) {
-            processes.add(startServer(i, ports));
+            processes.add(startServer(i, ports, proxy));
             clients.add(CuratorFrameworkFactory.builder()
-                    .connectString("127.0.0.1:" + ports.get(i))
+                    .connectString("127.0.0.1:" + proxy.applyAsInt(ports.get(i)))
                     .ensembleTracker(false)
                     .retryPolicy(new RetryOneTime(100))
                     .build());
@@ -48,14 +60,15 @@ public abstract class ZooKeeperLocks implements Contender {
     }
 
     /** @param ports those for clients, then those for replication, then those for elections */
-    private Process startServer(int id, List<Integer> ports) throws IOException {
+    private Process startServer(int id, List<Integer> ports, IntUnaryOperator proxy) throws IOException {
         Path data = Files.createDirectory(directory.resolve("z" + id));
         Files.writeString(data.resolve("myid"), Integer.toString(id + 1));
         List<String> config = new ArrayList<>(List.of("tickTime=2000", "initLimit=10", "syncLimit=5"));
         config.addAll(List.of("dataDir=" + data, "admin.enableServer=false"));
         config.addAll(List.of("clientPortAddress=127.0.0.1", "clientPort=" + ports.get(id)));
         for (int i = 0; i < COUNT; i++) {
-            config.add("server." + (i + 1) + "=127.0.0.1:" + ports.get(COUNT + i) + ":" + ports.get(2 * COUNT + i));
+            int replication = i == id ? ports.get(COUNT + i) : proxy.applyAsInt(ports.get(COUNT + i));
+            config.add("server." + (i + 1) + "=127.0.0.1:" + replication + ":" + ports.get(2 * COUNT + i));
         }
         List<String> command = Worker.serverJava();
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), QuorumPeerMain.class.getName()));
@@ -101,6 +114,46 @@ public abstract class ZooKeeperLocks implements Contender {
             client(caller).create().withMode(CreateMode.EPHEMERAL).forPath(path);
             client(caller).delete().forPath(path);
             return DONE;
+        }
+    }
+
+    /** The work of {@link Nodes} in the part {@code overload}. Curator's mutex has no asynchronous form. */
+    public static final class Overloaded extends ZooKeeperLocks implements OverloadTarget {
+        /** Starts the servers behind proxies. */
+        public Overloaded(IntUnaryOperator proxy) throws IOException, InterruptedException {
+            super(proxy);
+        }
+
+        @Override
+        public CompletionStage<?> lock(int client, long number) {
+            try {
+                return operate(client, number);
+            } catch (Exception disconnected) {
+                return CompletableFuture.failedFuture(disconnected);
+            }
+        }
+
+        @Override
+        public CompletionStage<?> operate(long caller, long number) throws Exception {
+            ZooKeeper keeper = client(caller).getZookeeperClient().getZooKeeper();
+            CompletableFuture<String> locked = new CompletableFuture<>();
+            AsyncCallback.StringCallback created = (code, path, context, name) -> {
+                if (code == KeeperException.Code.OK.intValue()) {
+                    keeper.delete(path, -1, (result, deleted, same) -> {}, context);
+                    locked.complete(path);
+                } else {
+                    locked.completeExceptionally(KeeperException.create(KeeperException.Code.get(code)));
+                }
+            };
+            keeper.create("/lock-" + number, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL, created, "");
+            return locked;
+        }
+
+        /** A client's close would wait for the whole backlog. */
+        @Override
+        public void close() throws IOException {
+            super.processes.forEach(Process::destroyForcibly);
+            super.close();
         }
     }
 
