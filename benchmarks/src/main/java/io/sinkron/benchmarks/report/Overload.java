@@ -31,7 +31,7 @@ final class Overload {
             List.of(new Step(0.5, 2, 4, 0), new Step(1, 2, 6, 0), new Step(2, 12, 12, 0.8), new Step(5, 6, 12, 0.5));
 
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
-    private static final int CLOSED_CALLS = 128;
+    private static final int CLOSED_CALLS = 256;
     private static final int CLOSED_SECONDS = 7;
     private static final int QUIET_CLIENT = 2;
     private static final int QUIET_RATE = 10;
