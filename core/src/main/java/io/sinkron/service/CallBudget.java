@@ -14,7 +14,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class CallBudget {
     /** What a call's futures, timers and table entries occupy. */
-    static final int CALL_BYTES = 1_536;
+    static final int CALL_BYTES = 2_048;
 
     /** A service may always use one part in this many, so that a flood of another one doesn't keep it out. */
     private static final int RESERVED_PART = 16;

@@ -38,6 +38,8 @@ public final class Entrance implements Outputs.Progress {
     /** The most waiting calls that one turn begins, and the most refusals that it reports, so that it stays short. */
     private static final int TURN_CALLS = 256;
 
+    private static final int TURN_REFUSALS = 64;
+
     /** The most waiting calls that one turn looks at. */
     private static final int TURN_STEPS = 8_192;
 
@@ -363,7 +365,7 @@ public final class Entrance implements Outputs.Progress {
                 begun++;
             }
         }
-        report(TURN_CALLS);
+        report(TURN_REFUSALS);
     }
 
     /** Looks at a backlog's next call, and returns whether it has begun. */
