@@ -51,7 +51,7 @@ public record Finding(
         Objects.requireNonNull(action, "action");
         if (!CODE.matcher(code).matches()) {
             throw new IllegalArgumentException(
-                    "code is '" + code + "', but must have 1 to 64 lower-case letters, digits and hyphens");
+                    "a Finding's code is '" + code + "', but must have 1 to 64 lower-case letters, digits and hyphens");
         }
         if (services.isEmpty()) {
             throw new IllegalArgumentException("the finding " + code + " has no service, and needs at least one");

@@ -95,8 +95,8 @@ public record Configuration(
         Set<NodeId> ids = new TreeSet<>();
         servers.forEach(server -> ids.add(server.id()));
         if (ids.size() != servers.size() || ids.size() > max) {
-            throw new IllegalArgumentException(
-                    what + " are " + servers + ", but at most " + max + " are allowed, and no node may appear twice");
+            throw new IllegalArgumentException("the cluster's " + what + " are " + servers + ", but at most " + max
+                    + " are allowed, and no node may appear twice");
         }
         return servers.stream().sorted().toList();
     }

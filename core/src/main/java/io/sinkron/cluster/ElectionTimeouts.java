@@ -40,9 +40,9 @@ public record ElectionTimeouts(long promisedMillis, long countedMillis, long max
         boolean isNone = promisedMillis == 0 && countedMillis == 0 && maxMillis == 0;
         boolean isOrdered = countedMillis >= 1 && promisedMillis >= countedMillis && maxMillis > promisedMillis;
         if (!isNone && !isOrdered) {
-            throw new IllegalArgumentException(
-                    "election timeouts are " + countedMillis + " (counted), " + promisedMillis + " (promised) and "
-                            + maxMillis + " (longest) ms, but each must be at least 1 and at least the one before");
+            throw new IllegalArgumentException("internal error: election timeouts are " + countedMillis + " (counted), "
+                    + promisedMillis + " (promised) and " + maxMillis
+                    + " (longest) ms, but each must be at least 1 and at least the one before");
         }
     }
 

@@ -54,7 +54,8 @@ public final class CacheKeys {
      */
     public static Bytes named(Bytes name, long generation, Bytes key) {
         if (generation < 1) {
-            throw new IllegalArgumentException("generation is " + generation + ", at least 1 is allowed");
+            throw new IllegalArgumentException(
+                    "internal error: a cache's generation is " + generation + ", at least 1 is allowed");
         }
         return join(name, generation, key);
     }

@@ -88,7 +88,7 @@ public record LockLimits(
 
     private static void positive(String name, int value) {
         if (value < 1) {
-            throw new IllegalArgumentException(name + " is " + value + ", must be at least 1");
+            throw new IllegalArgumentException(name + " is " + value + ", but a lock limit must be at least 1");
         }
     }
 }

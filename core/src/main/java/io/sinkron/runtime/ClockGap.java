@@ -92,8 +92,9 @@ final class ClockGap {
             hasFailed = false;
         } catch (IOException e) {
             if (!hasFailed) {
-                warn.accept("cannot save the gap between its wall clock and the cluster's time, and tries again: "
-                        + e.getMessage());
+                warn.accept(
+                        "cannot save the gap between its wall clock and the cluster's time in its data directory, and tries again: "
+                                + e.getMessage());
             }
             hasFailed = true;
         }

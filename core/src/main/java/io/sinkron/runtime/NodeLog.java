@@ -93,7 +93,8 @@ final class NodeLog {
         long last = recovered.headers().isEmpty()
                 ? recovered.snapshot().map(snapshot -> snapshot.index()).orElse(0L)
                 : recovered.headers().lastIndex();
-        info("starts in cluster '" + cluster + "'" + (last == 0 ? " with an empty log" : ", its log ends at " + last));
+        info("starts in cluster '" + cluster + "'"
+                + (last == 0 ? " with an empty log" : ", its log ends at entry " + last));
         platform.after(waitingNanos, this::stillWaiting);
         watchLater();
     }

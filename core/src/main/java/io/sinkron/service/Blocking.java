@@ -76,8 +76,9 @@ public final class Blocking {
             boolean isUndone = stage instanceof TrackedFuture<T> own && own.isGrant();
             throw new CancelledException(isUndone ? new Refusal.Cancelled() : new Interrupted());
         } catch (TimeoutException stuck) {
-            throw new IndeterminateException(new Refusal.OutcomeUnknown(
-                    "The node did not end the call by its deadline; is the process short of processor time?"));
+            throw new IndeterminateException(
+                    new Refusal.OutcomeUnknown(
+                            "The local node did not answer by the call's deadline; look for long pauses or a lack of CPU in this process"));
         } catch (ExecutionException e) {
             Throwable cause = Failures.cause(Objects.requireNonNull(e.getCause()));
             if (cause instanceof SinkronException || cause instanceof BadRequestException) {

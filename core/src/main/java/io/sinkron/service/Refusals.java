@@ -44,8 +44,8 @@ public final class Refusals {
         if (answer instanceof Refusal refusal) {
             throw exception(refusal);
         }
-        throw new IllegalStateException(
-                "Internal error: expected the answer " + type.getSimpleName() + ", but got " + answer);
+        throw new IllegalStateException("Internal error in Sinkron, please report it: expected the answer "
+                + type.getSimpleName() + ", but got " + answer);
     }
 
     /**

@@ -88,8 +88,8 @@ public sealed interface MemoryOp {
          */
         public Sweep {
             if (limit < 1 || limit > MAX_SWEEP) {
-                throw new IllegalArgumentException(
-                        "a sweep has " + limit + " keys, but must have between 1 and " + MAX_SWEEP);
+                throw new IllegalArgumentException("invalid MemoryStore operation: a sweep has " + limit
+                        + " keys, but must have between 1 and " + MAX_SWEEP);
             }
         }
 

@@ -72,10 +72,11 @@ public sealed interface QueueOp {
                             || messages.get(0).group().isEmpty()
                             || messages.get(0).dedupId().isPresent())) {
                 throw new IllegalArgumentException(
-                        "an enqueue of the kind LATEST takes one message, with a group and without a deduplication id");
+                        "invalid QueueStore operation: an enqueue of the kind LATEST takes one message, with a group and without a deduplication id");
             }
             if (!Objects.requireNonNull(ticket, "ticket").equals(VersionTicket.NONE) && kind != Kind.LATEST) {
-                throw new IllegalArgumentException("an enqueue of the kind " + kind + " takes no ticket");
+                throw new IllegalArgumentException(
+                        "invalid QueueStore operation: an enqueue of the kind " + kind + " takes no ticket");
             }
         }
 

@@ -44,7 +44,8 @@ public interface SnapshotContent extends AutoCloseable {
             @Override
             public Bytes next() {
                 if (!hasNext()) {
-                    throw new NoSuchElementException("the content ends at " + size());
+                    throw new NoSuchElementException(
+                            "next() was called after the end of the snapshot, at byte " + size());
                 }
                 try {
                     Bytes piece = read(offset, (int) Math.min(PIECE_BYTES, size() - offset));

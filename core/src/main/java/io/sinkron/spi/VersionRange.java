@@ -18,7 +18,7 @@ public record VersionRange(int min, int max) {
      */
     public VersionRange {
         if (min < 1 || max < min) {
-            throw new IllegalArgumentException("the version range " + min + " to " + max
+            throw new IllegalArgumentException("the protocol version range " + min + " to " + max
                     + " is invalid: it must start at 1 or higher, and must not be empty");
         }
     }

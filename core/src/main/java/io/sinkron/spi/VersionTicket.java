@@ -32,7 +32,7 @@ public record VersionTicket(long epoch, long series, long number, long step) {
      */
     public VersionTicket {
         if (epoch < 0 || number < 0 || step < 0) {
-            throw new IllegalArgumentException("a ticket has the epoch " + epoch + ", the number " + number
+            throw new IllegalArgumentException("a VersionTicket has the epoch " + epoch + ", the number " + number
                     + " and the step " + step + ", but none of them may be negative");
         }
     }

@@ -163,7 +163,7 @@ public final class BackupFormat {
 
         private boolean hasMore() throws IOException {
             if (isClosed.get()) {
-                throw new IOException("the backup is closed");
+                throw new IOException("cannot read the backup, because its stream was closed");
             }
             if (piece.hasRemaining() || isLastPiece) {
                 return piece.hasRemaining();
@@ -198,7 +198,8 @@ public final class BackupFormat {
                 Thread.currentThread().interrupt();
                 throw interrupted();
             } catch (ExecutionException e) {
-                throw new IOException("cannot read the node's snapshot: " + e.getCause(), e);
+                throw new IOException(
+                        "the backup failed, because the member cannot read its snapshot: " + e.getCause(), e);
             }
         }
 

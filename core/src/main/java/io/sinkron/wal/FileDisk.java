@@ -276,7 +276,8 @@ public final class FileDisk implements Disk {
     private Path resolve(String name) {
         Path path = directory.resolve(name);
         if (!directory.equals(path.getParent())) {
-            throw new IllegalArgumentException("'" + name + "' isn't the name of a file in " + directory);
+            throw new IllegalArgumentException(
+                    "invalid call of Disk: '" + name + "' isn't the name of a file in " + directory);
         }
         return path;
     }

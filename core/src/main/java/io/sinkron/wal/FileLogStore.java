@@ -85,7 +85,8 @@ public final class FileLogStore implements LogStore {
      */
     public FileLogStore(Disk disk, FileLogOptions options, long firstIncarnation) {
         if (firstIncarnation < 1) {
-            throw new IllegalArgumentException("firstIncarnation " + firstIncarnation + " must be at least 1");
+            throw new IllegalArgumentException(
+                    "FileLogStore's firstIncarnation " + firstIncarnation + " must be at least 1");
         }
         this.firstIncarnation = firstIncarnation;
         this.disk = Objects.requireNonNull(disk, "disk");
@@ -124,7 +125,7 @@ public final class FileLogStore implements LogStore {
      */
     public FileLogStore skippingStarts(int count) {
         if (count < 0) {
-            throw new IllegalArgumentException("count " + count + " must be at least 0");
+            throw new IllegalArgumentException("the skippingStarts count " + count + " must be at least 0");
         }
         skippedStarts = count;
         return this;
@@ -139,7 +140,8 @@ public final class FileLogStore implements LogStore {
     @Override
     public Recovered recover() throws IOException {
         if (stage != Stage.NEW) {
-            throw new IllegalStateException("call recover() once, before any other method; this store is " + stage);
+            throw new IllegalStateException(
+                    "invalid call of LogStore: call recover() once, before any other method; this store is " + stage);
         }
         try {
             disk.lock();
@@ -183,7 +185,7 @@ public final class FileLogStore implements LogStore {
         if (end.isTorn()) {
             LOG.warn(
                     "cutting a torn tail off {}/{} at offset {}: {} bytes of writes that a crash interrupted and that"
-                            + " were never acknowledged",
+                            + " were never acknowledged. No action is needed",
                     disk.describe(),
                     SegmentFiles.name(end.segment()),
                     end.offset(),
@@ -314,8 +316,9 @@ public final class FileLogStore implements LogStore {
     public void saveSnapshot(StoredSnapshot snapshot, long freeUpTo) throws IOException {
         requireOpen();
         if (snapshot.index() <= snapshotIndex || freeUpTo > snapshot.index()) {
-            throw new IllegalArgumentException("snapshot at " + snapshot.index() + " that frees up to " + freeUpTo
-                    + ": the last one was at " + snapshotIndex + ", and no more can be freed than a snapshot holds");
+            throw new IllegalArgumentException("invalid call of LogStore (a bug in its caller): snapshot at "
+                    + snapshot.index() + " that frees up to " + freeUpTo + ": the last one was at " + snapshotIndex
+                    + ", and no more can be freed than a snapshot holds");
         }
         boolean isReset = !state.terms().holds(snapshot.index(), snapshot.term());
         try {
@@ -478,7 +481,8 @@ public final class FileLogStore implements LogStore {
         }
 
         private static IllegalArgumentException refused(String reason) {
-            return new IllegalArgumentException("the log refuses a batch: " + reason);
+            return new IllegalArgumentException(
+                    "invalid write to LogStore (a bug in its caller), so nothing was written: " + reason);
         }
     }
 }

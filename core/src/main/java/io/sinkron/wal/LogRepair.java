@@ -157,7 +157,7 @@ public final class LogRepair {
                 } else if (step instanceof RepairPlan.NewServer server) {
                     writeIdentity(server);
                 } else {
-                    throw new IllegalStateException("no rule for " + step);
+                    throw new IllegalStateException("internal error: unknown repair step " + step);
                 }
             }
             disk.forceDirectory();

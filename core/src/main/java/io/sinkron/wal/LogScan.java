@@ -66,7 +66,7 @@ final class LogScan {
             }
         }
         if (end != place) {
-            throw new IOException("the log in " + disk.describe() + " changed while it was read");
+            throw new IOException("the log in " + disk.describe() + " changed while it was read: stop the node first");
         }
         return scan;
     }

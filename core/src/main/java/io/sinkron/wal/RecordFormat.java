@@ -376,8 +376,8 @@ public final class RecordFormat {
                 window.clear().limit(wanted);
                 int read = file.read(offset, window);
                 if (read < wanted) {
-                    throw new IOException(
-                            "segment " + name + " ended at " + (offset + read) + ", its size was " + size);
+                    throw new IOException("the log file " + name + " shrank while it was read: it ended at "
+                            + (offset + read) + ", its size was " + size);
                 }
                 window.flip();
                 windowAt = offset;

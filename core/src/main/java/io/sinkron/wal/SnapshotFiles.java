@@ -372,7 +372,8 @@ final class SnapshotFiles {
 
         private void requireOpen() {
             if (isOver) {
-                throw new IllegalStateException("the snapshot was finished or discarded");
+                throw new IllegalStateException(
+                        "invalid call of LogStore: the snapshot was already finished or discarded");
             }
         }
     }
@@ -556,7 +557,7 @@ final class SnapshotFiles {
             }
             int version = head.getInt(Long.BYTES);
             if (version != VERSION) {
-                return "a snapshot of format version " + version + ", known is " + VERSION;
+                return "a snapshot of format version " + version + ", but this release reads only " + VERSION;
             }
             Head read = read(head);
             // Checked before anything is allocated, because a damaged length could ask for gigabytes.

@@ -37,7 +37,7 @@ public final class VolatileLogStore implements LogStore {
      */
     public VolatileLogStore(long incarnation) {
         if (incarnation < 1) {
-            throw new IllegalArgumentException("incarnation " + incarnation + " must be at least 1");
+            throw new IllegalArgumentException("VolatileLogStore's incarnation " + incarnation + " must be at least 1");
         }
         this.incarnation = incarnation;
     }
@@ -46,7 +46,7 @@ public final class VolatileLogStore implements LogStore {
     @Override
     public Recovered recover() throws IOException {
         if (recovered) {
-            throw new IllegalStateException("call recover() once, before any other method");
+            throw new IllegalStateException("invalid call of LogStore: call recover() once, before any other method");
         }
         recovered = true;
         return new Recovered(incarnation, HardState.INITIAL, Optional.empty(), List.of());

@@ -126,13 +126,13 @@ class MemberLinkTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, it has no valid lease", "false, it knows no leader"})
+    @CsvSource({"true, has no valid lease", "false, knows no leader"})
     void aMemberThatDoesNotServeIsLeftAfterASecond(boolean hasLeader, String reason) {
         Status idle =
                 with(with(ALONE, "isServing", false), "leader", ALONE.leader().filter(leader -> hasLeader));
         member.welcome(ALONE).send(idle);
         assertFalse(member.isReady());
-        assertEquals(List.of("member n1" + reason.substring(2)), member.client.reasonsWithoutMember());
+        assertEquals(List.of("member n1 " + reason), member.client.reasonsWithoutMember());
         member.pass(900);
         member.send(ALONE);
         assertTrue(member.isReady());
@@ -140,7 +140,9 @@ class MemberLinkTest {
         member.send(idle);
         member.pass(1_000);
         assertEquals(List.of(2_000L), member.times(Disconnect.class));
-        assertEquals(reason, member.last(Disconnect.class).reason());
+        assertEquals(
+                "that member " + reason + "; this client tries another",
+                member.last(Disconnect.class).reason());
     }
 
     @ParameterizedTest
@@ -194,7 +196,7 @@ class MemberLinkTest {
     void aMemberThatBreaksTheProtocolIsLeft() {
         member.welcome(ALONE).send(new Hello(NodeId.of("n1")));
         assertEquals(
-                "it broke the protocol with a Hello",
+                "protocol error: the member sent an unexpected Hello",
                 member.last(Disconnect.class).reason());
     }
 

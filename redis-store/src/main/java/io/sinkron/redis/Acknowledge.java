@@ -33,7 +33,7 @@ public record Acknowledge(boolean isFsynced, int replicas) {
     public Acknowledge {
         if (replicas < 0 || replicas > MAX_REPLICAS) {
             throw new IllegalArgumentException(
-                    "replicas is " + replicas + ", but must be between 0 and " + MAX_REPLICAS);
+                    "the number of Redis replicas is " + replicas + ", but must be between 0 and " + MAX_REPLICAS);
         }
     }
 
@@ -47,7 +47,7 @@ public record Acknowledge(boolean isFsynced, int replicas) {
     public static Acknowledge replicated(int replicas) {
         if (replicas < 1) {
             throw new IllegalArgumentException(
-                    "replicas is " + replicas + ", but must be between 1 and " + MAX_REPLICAS);
+                    "the number of Redis replicas is " + replicas + ", but must be between 1 and " + MAX_REPLICAS);
         }
         return new Acknowledge(false, replicas);
     }

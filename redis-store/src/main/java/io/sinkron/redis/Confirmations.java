@@ -129,7 +129,9 @@ final class Confirmations {
         var unused = loop.schedule(() -> connection.accept(commands), delay, TimeUnit.NANOSECONDS)
                 .addListener(sent -> {
                     if (!sent.isSuccess()) {
-                        next.confirmed().completeExceptionally(new StoreException("the store is closed", true));
+                        next.confirmed()
+                                .completeExceptionally(new StoreException(
+                                        "the connection to Redis was closed before the write was confirmed", true));
                     }
                 });
         return next;

@@ -83,8 +83,8 @@ final class QueueCalls {
         Waiting mine = new Waiting(call, new CompletableFuture<>());
         synchronized (waiting) {
             if (outstanding >= channel.maxOutstanding()) {
-                return CompletableFuture.failedFuture(
-                        new StoreException(outstanding + " calls are already waiting for Redis", false));
+                return CompletableFuture.failedFuture(new StoreException(
+                        outstanding + " calls are already waiting for Redis, which is the limit", false));
             }
             outstanding++;
             waiting.add(mine);

@@ -550,13 +550,14 @@ final class RedisChannel {
             CommandArgs<byte[], byte[]> args,
             Batch batch) {
         if (isClosed) {
-            return CompletableFuture.failedFuture(new StoreException("the store is closed", false));
+            return CompletableFuture.failedFuture(
+                    new StoreException("this node has closed its connection to Redis", false));
         }
         AtomicInteger outstanding = batch.isOfMemory() ? outstandingOfMemory : outstandingOfOthers;
         if (outstanding.incrementAndGet() > maxOutstanding) {
             outstanding.decrementAndGet();
-            return CompletableFuture.failedFuture(
-                    new StoreException(maxOutstanding + " commands are already waiting for Redis", false));
+            return CompletableFuture.failedFuture(new StoreException(
+                    maxOutstanding + " commands are already waiting for Redis, which is the limit", false));
         }
         AsyncCommand<byte[], byte[], T> command = new AsyncCommand<>(new Command<>(type, output, args));
         batch.commands().add(command);

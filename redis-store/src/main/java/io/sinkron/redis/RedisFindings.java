@@ -33,7 +33,8 @@ final class RedisFindings {
                 String trouble = channel.trouble().replaceFirst("\\.$", "");
                 add(
                         DENIED.matcher(trouble).find()
-                                ? FindingCode.REDIS_ACCESS_DENIED.finding("Redis refuses this node at " + trouble)
+                                ? FindingCode.REDIS_ACCESS_DENIED.finding(
+                                        "this node's password or permissions are rejected by Redis at " + trouble)
                                 : FindingCode.REDIS_AWAY.finding("no connection to Redis at " + trouble),
                         found);
             } else if (channel.isFull()) {

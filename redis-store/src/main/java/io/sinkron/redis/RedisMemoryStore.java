@@ -248,7 +248,10 @@ final class RedisMemoryStore implements MemoryStore {
     }
 
     private StoreException refusal() {
-        return isClosed.get() ? new StoreException("the store is closed", false) : routes.refusal();
+        return isClosed.get()
+                ? new StoreException(
+                        "the Redis store of the caches was closed, usually because its node is stopping", false)
+                : routes.refusal();
     }
 
     @Override
@@ -344,7 +347,8 @@ final class RedisMemoryStore implements MemoryStore {
                     throw new MalformedMessageException("Unexpected reply from Redis to a cache operation: " + code[0]);
             };
         } catch (NumberFormatException e) {
-            throw new MalformedMessageException("Redis answered with a bad number: " + e.getMessage());
+            throw new MalformedMessageException(
+                    "Unexpected reply: Redis answered a cache operation with a bad number: " + e.getMessage());
         }
     }
 
@@ -411,7 +415,8 @@ final class RedisMemoryStore implements MemoryStore {
 
     private static void checkNumber(String name, long value) {
         if (value < 0 || value >= MAX_NUMBER) {
-            throw new IllegalArgumentException(name + " is " + value + ", but must be between 0 and 2^53 - 1");
+            throw new IllegalArgumentException(
+                    "invalid call of MemoryStore: " + name + " is " + value + ", but must be between 0 and 2^53 - 1");
         }
     }
 
@@ -447,7 +452,8 @@ final class RedisMemoryStore implements MemoryStore {
             return new MemoryAnswer.Swept(count, next.equals(END) ? "" : next);
         } catch (NumberFormatException e) {
             throw new MalformedMessageException(
-                    "Redis answered with a bad number while old cache entries were removed: " + e.getMessage());
+                    "Unexpected reply: Redis answered a cache operation with a bad number while old cache entries were removed: "
+                            + e.getMessage());
         }
     }
 

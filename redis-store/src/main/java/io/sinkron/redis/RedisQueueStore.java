@@ -269,9 +269,13 @@ final class RedisQueueStore implements QueueStore {
     @Override
     public CompletionStage<List<QueueAnswer>> execute(String queue, long epoch, List<QueueOp> operations) {
         if (epoch < 0 || epoch >= MAX_EPOCH) {
-            throw new IllegalArgumentException("epoch is " + epoch + ", but must be between 0 and 2^53 - 1");
+            throw new IllegalArgumentException(
+                    "invalid call of QueueStore: epoch is " + epoch + ", but must be between 0 and 2^53 - 1");
         }
-        StoreException refusal = isClosed.get() ? new StoreException("the store is closed", false) : routes.refusal();
+        StoreException refusal = isClosed.get()
+                ? new StoreException(
+                        "the Redis store of the queues was closed, usually because its node is stopping", false)
+                : routes.refusal();
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }

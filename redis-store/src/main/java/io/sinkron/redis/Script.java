@@ -66,7 +66,7 @@ final class Script {
             this.sha =
                     HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(text));
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-1", e);
+            throw new IllegalStateException("this Java runtime lacks SHA-1, which Sinkron needs", e);
         }
     }
 
@@ -131,12 +131,13 @@ final class Script {
         for (String part : parts) {
             try (InputStream in = Script.class.getResourceAsStream(part)) {
                 if (in == null) {
-                    throw new IllegalStateException("the script " + part + " is missing from the module");
+                    throw new IllegalStateException(
+                            "Sinkron's Redis jar is incomplete: the script " + part + " is missing");
                 }
                 in.transferTo(text);
                 text.write('\n');
             } catch (IOException e) {
-                throw new UncheckedIOException("cannot read the script " + part, e);
+                throw new UncheckedIOException("Sinkron's Redis jar is damaged: cannot read the script " + part, e);
             }
         }
         return text.toString(StandardCharsets.US_ASCII);

@@ -151,7 +151,7 @@ final class ClientScheduler extends AbstractExecutorService implements Scheduled
 
     private static long positive(long period) {
         if (period <= 0) {
-            throw new IllegalArgumentException("period is " + period + ", it must be at least 1");
+            throw new IllegalArgumentException("a scheduled task's period is " + period + ", it must be at least 1");
         }
         return period;
     }

@@ -41,7 +41,7 @@ public final class Seeds {
      */
     public static Seeds range(long first, int count) {
         if (count < 1) {
-            throw new IllegalArgumentException("count is " + count + ", it must be at least 1");
+            throw new IllegalArgumentException("the seed count is " + count + ", it must be at least 1");
         }
         return new Seeds(LongStream.range(first, first + count).boxed().toList(), NOWHERE);
     }

@@ -169,8 +169,8 @@ public final class Simulation {
          */
         public Builder duration(Duration virtual) {
             if (virtual.isNegative() || virtual.isZero() || virtual.compareTo(MAX_DURATION) > 0) {
-                throw new IllegalArgumentException(
-                        "duration is " + virtual + ", but must be positive and at most " + MAX_DURATION);
+                throw new IllegalArgumentException("the simulation's duration is " + virtual
+                        + ", but must be positive and at most " + MAX_DURATION);
             }
             duration = virtual;
             return this;

@@ -186,7 +186,7 @@ public final class Story {
             }
             return Files.writeString(absolute, html());
         } catch (IOException e) {
-            throw new UncheckedIOException("the story can't be written to " + file, e);
+            throw new UncheckedIOException("the simulation's story can't be written to " + file, e);
         }
     }
 

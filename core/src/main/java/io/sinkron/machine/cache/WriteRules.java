@@ -214,7 +214,7 @@ final class WriteRules {
         try {
             Updater.Change change = updater.apply(present, nowMillis);
             return change == null
-                    ? new Updater.Change.Failed(new NullPointerException("the updater returned null"))
+                    ? new Updater.Change.Failed(new NullPointerException("the cache's update function returned null"))
                     : change;
         } catch (Throwable e) {
             // The line is unchanged. A virtual machine that is out of memory or broken must not be reported as a
@@ -228,8 +228,8 @@ final class WriteRules {
 
     private static Outcome replace(Writing writing, Update update, Updater.Change.Replace replace) {
         if (replace.value().size() > update.maxValueBytes()) {
-            String detail = "the function's value has " + replace.value().size() + " bytes, at most "
-                    + update.maxValueBytes() + " are allowed";
+            String detail = "the compute function's value has "
+                    + replace.value().size() + " bytes, at most " + update.maxValueBytes() + " are allowed";
             return new Outcome(new Refusal.BadRequest("value", detail), null);
         }
         MemoryValue written = writing.value(replace.value(), replace.ttlMillis());

@@ -59,7 +59,8 @@ public final class SessionKeeper {
     /** @param reproposeNanos after what time a session is proposed again if it hasn't ended, at least 1 */
     public SessionKeeper(long reproposeNanos) {
         if (reproposeNanos < 1) {
-            throw new IllegalArgumentException("reproposeNanos is " + reproposeNanos + ", must be at least 1");
+            throw new IllegalArgumentException(
+                    "internal error: reproposeNanos is " + reproposeNanos + ", must be at least 1");
         }
         this.reproposeNanos = reproposeNanos;
     }

@@ -255,7 +255,7 @@ final class DeduplicationIds {
         try {
             return MessageDigest.getInstance("SHA-256").digest(id.getBytes(StandardCharsets.UTF_8));
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
+            throw new IllegalStateException("this Java runtime lacks SHA-256, which Sinkron needs", e);
         }
     }
 

@@ -89,7 +89,7 @@ final class RaftState {
         long logged = configurations.effective().cluster();
         if (cluster != 0 && logged != 0 && cluster != logged) {
             throw new IllegalArgumentException(
-                    "the disk belongs to the cluster " + shown(cluster) + ", its log to " + shown(logged)
+                    "the data directory belongs to the cluster " + shown(cluster) + ", its log to " + shown(logged)
                             + ": `cluster recover` was interrupted here; run it again. If this is a backup, run `cluster restore` first");
         }
         if (cluster == 0) {
@@ -511,7 +511,8 @@ final class RaftState {
         long id = committedConfiguration().cluster();
         if (id != cluster && id != 0) {
             InvariantViolation.check(
-                    cluster == 0, "the disk belongs to the cluster " + shown(cluster) + ", its log to " + shown(id));
+                    cluster == 0,
+                    "the data directory belongs to the cluster " + shown(cluster) + ", its log to " + shown(id));
             cluster = id;
             writeHardState();
         }

@@ -387,7 +387,11 @@ final class MemberLink {
     /** Takes the steps that are due. Call it in every turn. */
     void advance(long now) {
         if (phase == Phase.OPEN && !status.isServing() && now - idleEndNanos(now) >= 0) {
-            move(status.leader().isEmpty() ? "it knows no leader" : "it has no valid lease", now);
+            move(
+                    status.leader().isEmpty()
+                            ? "that member knows no leader; this client tries another"
+                            : "that member has no valid lease; this client tries another",
+                    now);
         }
         if (phase == Phase.MOVING) {
             finishMove(now);

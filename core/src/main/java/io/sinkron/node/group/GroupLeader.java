@@ -94,12 +94,12 @@ final class GroupLeader {
         }
         if (takesVote(change, self) && leaving.containsKey(self) && !hasHandedOver) {
             if (now - leaving.get(self).sinceNanos < GATHER_NANOS) {
-                return notNow(attempt, "the leader is to be removed, and chooses its successor first");
+                return notNow(attempt, "the change removes the leader, which must first choose its successor");
             }
             hasHandedOver = true;
             for (NodeId voter : group.votingNodes()) {
                 if (stays(voter, now) && raft.transfer(Optional.of(voter), now) instanceof TransferStarted.Started) {
-                    return notNow(attempt, "the leader is to be removed; " + voter + " takes over first");
+                    return notNow(attempt, "the change removes the leader; " + voter + " takes over first");
                 }
             }
         }

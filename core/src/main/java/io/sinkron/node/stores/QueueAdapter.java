@@ -314,7 +314,11 @@ final class QueueAdapter implements Service {
             if (isCurrent || !isOutside) {
                 broker.stored(operation, executed.answers(), now);
             } else {
-                broker.failed(operation, true, "this node has lost its lease, or the queues have moved", now);
+                broker.failed(
+                        operation,
+                        true,
+                        "this node has lost its lease, or the queues have moved to another member or store",
+                        now);
             }
         } else if (answer instanceof StoreAnswer.Failed failed) {
             broker.failed(operation, failed.maybeApplied(), failed.reason(), now);

@@ -84,7 +84,7 @@ final class EntryFormat<K, V> {
         Objects.requireNonNull(key, "key");
         Bytes bytes;
         try {
-            bytes = Bytes.wrap(Objects.requireNonNull(config.keys().encode(key), "the codec returned null"));
+            bytes = Bytes.wrap(Objects.requireNonNull(config.keys().encode(key), "the cache's codec returned null"));
         } catch (Exception failed) {
             throw failed(config.keys(), "key", shown(key), failed);
         }
@@ -95,7 +95,7 @@ final class EntryFormat<K, V> {
     /** The key of some bytes; fails with {@link CodecException}. Only for threads of the application. */
     K keyOf(Bytes bytes) {
         try {
-            return Objects.requireNonNull(config.keys().decode(bytes.array()), "the codec returned null");
+            return Objects.requireNonNull(config.keys().decode(bytes.array()), "the cache's codec returned null");
         } catch (Exception failed) {
             throw failed(config.keys(), "key", bytes.toString(), failed);
         }
@@ -106,7 +106,8 @@ final class EntryFormat<K, V> {
         Objects.requireNonNull(value, "value");
         Bytes bytes;
         try {
-            bytes = Bytes.wrap(Objects.requireNonNull(config.values().encode(value), "the codec returned null"));
+            bytes = Bytes.wrap(
+                    Objects.requireNonNull(config.values().encode(value), "the cache's codec returned null"));
         } catch (Exception failed) {
             throw failed(config.values(), "value", shown(key), failed);
         }
@@ -171,7 +172,8 @@ final class EntryFormat<K, V> {
     V valueOf(K key, Bytes stored) {
         try {
             return Objects.requireNonNull(
-                    config.values().decode(hasHead ? payload(stored) : stored.array()), "the codec returned null");
+                    config.values().decode(hasHead ? payload(stored) : stored.array()),
+                    "the cache's codec returned null");
         } catch (Exception failed) {
             throw failed(config.values(), "value", shown(key), failed);
         }
@@ -196,7 +198,7 @@ final class EntryFormat<K, V> {
         int unknown = stored.at(0) & ~(LOADED | IDLE | LoadTimes.FLAG);
         if (unknown != 0) {
             throw new IllegalStateException(
-                    "the entry was written by a later release, with the unknown flags " + unknown);
+                    "the cache entry was written by a later release, with the unknown flags " + unknown);
         }
         int head = (stored.at(0) & IDLE) == 0 ? 1 : 1 + Long.BYTES;
         return Arrays.copyOfRange(stored.array(), head, stored.size() - (LoadTimes.isIn(stored) ? Long.BYTES : 0));

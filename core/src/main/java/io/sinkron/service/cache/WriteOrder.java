@@ -48,7 +48,8 @@ final class WriteOrder {
                         begun,
                         () -> hasBegun.get()
                                 ? new IndeterminateException(
-                                        new Refusal.OutcomeUnknown("The write began at its deadline"))
+                                        new Refusal.OutcomeUnknown(
+                                                "The cache write waited for earlier calls until its deadline, and began too late to be confirmed"))
                                 : Operation.tooLate())
                 .thenCompose(Function.identity());
     }

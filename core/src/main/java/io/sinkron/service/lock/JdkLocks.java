@@ -200,7 +200,8 @@ final class JdkLocks {
 
         @Override
         public Condition newCondition() {
-            throw new UnsupportedOperationException("a replicated lock has no conditions; use a queue to wake others");
+            throw new UnsupportedOperationException(
+                    "Sinkron's locks don't support newCondition(); use a queue to wake others");
         }
     }
 }

@@ -73,7 +73,7 @@ final class ObservedSend {
         try {
             end.ended(Optional.ofNullable(failure).map(Failures::cause));
         } catch (Exception failed) {
-            LOG.warn("The observer of sends has failed; the send is not affected", failed);
+            LOG.warn("The observer that was passed to observeSends has failed; the send is not affected", failed);
         }
     }
 }

@@ -89,7 +89,7 @@ final class ReceivedMessage<T> implements Delivery<T> {
     @Override
     public T value() {
         try {
-            return Objects.requireNonNull(codec.decode(received.body().array()), "the codec returned null");
+            return Objects.requireNonNull(codec.decode(received.body().array()), "the queue's codec returned null");
         } catch (Exception failed) {
             throw codecFailed(queue, codec, "the message " + id(), failed);
         }

@@ -102,7 +102,7 @@ public final class TypedQueue<T> implements MessageQueue<T> {
     private NewMessage encoded(ObservedSend send, Message<T> message, CallOptions options) {
         byte[] body;
         try {
-            body = Objects.requireNonNull(codec.encode(message.value()), "the codec returned null");
+            body = Objects.requireNonNull(codec.encode(message.value()), "the queue's codec returned null");
         } catch (Exception failed) {
             throw ReceivedMessage.codecFailed(name, codec, "a message to be sent", failed);
         }

@@ -36,7 +36,8 @@ final class Headers {
         for (String pair : text.isEmpty() ? new String[0] : text.split("&", -1)) {
             String[] parts = pair.split("=", 2);
             if (parts.length != 2) {
-                throw new IllegalArgumentException("The column headers must have the form name=value&other=value");
+                throw new IllegalArgumentException(
+                        "The column 'headers' of sinkron_outbox must have the form name=value&other=value");
             }
             headers.put(
                     URLDecoder.decode(parts[0], StandardCharsets.UTF_8),

@@ -51,7 +51,7 @@ record Row(RowRef ref, Message<Bytes> stored, String headers, Duration age) {
             byte[] text = (ref.resendToken() + "/" + id).getBytes(StandardCharsets.UTF_8);
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(text), 0, HASH_BYTES);
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("Every JDK has SHA-256", e);
+            throw new IllegalStateException("This Java runtime lacks SHA-256, which the outbox needs", e);
         }
     }
 }

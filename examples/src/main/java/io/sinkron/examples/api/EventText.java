@@ -175,7 +175,7 @@ record EventText(String node, long atMillis) {
         } else if (event instanceof NodeEvent.SettingsDiffer differ) {
             return member("settings-differ", w -> w.texts("differences", differ.differences()));
         }
-        throw new IllegalArgumentException("an event without a text: " + event);
+        throw new IllegalArgumentException("internal error: unknown event " + event);
     }
 
     private static JsonWriter key(JsonWriter out, Bytes line) {

@@ -83,7 +83,7 @@ final class Failures {
                 Problem.of(
                         504,
                         refusal.code(),
-                        "It is not known whether this happened; retry with the same idempotency key",
+                        "It is not known whether the request took effect; retry with the same idempotency key",
                         detail);
             default -> Problem.of(500, refusal.code(), "The request was refused", detail);
         };

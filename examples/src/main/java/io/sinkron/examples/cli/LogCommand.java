@@ -193,7 +193,7 @@ final class LogCommand {
                 return "make this disk another server, in " + server.file() + ": incarnation and identity "
                         + server.incarnation() + ", term " + server.term();
             }
-            throw new IllegalStateException("a step that has no words: " + step);
+            throw new IllegalStateException("internal error: unknown repair step " + step);
         }
     }
 }

@@ -113,7 +113,7 @@ final class OptionValues {
         int at = 0;
         do {
             if (!part.region(at, form.length()).lookingAt()) {
-                throw new DateTimeParseException("no number with a unit", form, at);
+                throw new DateTimeParseException("a duration needs a number with a unit, such as 5s", form, at);
             }
             BigDecimal unit = BigDecimal.valueOf(MILLIS_OF_UNIT.getOrDefault(part.group(2), 0));
             sum = sum.add(new BigDecimal(part.group(1)).multiply(unit));

@@ -29,7 +29,7 @@ final class ServerLog {
             try {
                 new ContextInitializer(context).autoConfig();
             } catch (JoranException e) {
-                throw new CommandFailure("cannot configure the log: " + e.getMessage());
+                throw new CommandFailure("cannot configure logging: " + e.getMessage());
             }
         }
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) ->

@@ -52,7 +52,7 @@ public record HttpLimits(
         }
         for (Duration time : new Duration[] {headTime, bodyTime, idleTime, writeTime}) {
             if (time.isNegative() || time.isZero()) {
-                throw new IllegalArgumentException("a time limit must be positive, not " + time);
+                throw new IllegalArgumentException("an HTTP time limit must be positive, not " + time);
             }
         }
     }

@@ -83,7 +83,8 @@ public final class Router implements Handler {
             Route route =
                     routes.computeIfAbsent(pattern, p -> new Route(p, List.of(p.split("/", -1)), new TreeMap<>()));
             if (route.handlers.put(method, handler) != null) {
-                throw new IllegalArgumentException(method + " " + pattern + " is added twice");
+                throw new IllegalArgumentException(
+                        "internal error: the route " + method + " " + pattern + " is added twice");
             }
             return this;
         }

@@ -57,7 +57,7 @@ public final class JsonReader {
         } catch (JsonProcessingException e) {
             throw new JsonException("", JsonSyntax.explain(e, MAX_NESTING, MAX_NUMBER_LENGTH));
         } catch (IOException e) {
-            throw new UncheckedIOException("reading from memory failed", e);
+            throw new UncheckedIOException("internal error while reading JSON", e);
         }
     }
 

@@ -31,7 +31,7 @@ public final class JsonWriter {
             members.accept(writer);
             generator.writeEndObject();
         } catch (IOException e) {
-            throw new UncheckedIOException("writing to memory failed", e);
+            throw new UncheckedIOException("internal error while writing JSON", e);
         }
         return bytes.toByteArray();
     }
@@ -116,7 +116,7 @@ public final class JsonWriter {
         try {
             step.run();
         } catch (IOException e) {
-            throw new UncheckedIOException("writing to memory failed", e);
+            throw new UncheckedIOException("internal error while writing JSON", e);
         }
         return this;
     }

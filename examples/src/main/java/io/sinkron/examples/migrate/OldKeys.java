@@ -206,7 +206,8 @@ final class OldKeys implements AutoCloseable {
         boolean isSet = redis.<Boolean>eval(
                 COMPARE_AND_SET, ScriptOutputType.BOOLEAN, new String[] {to + "cluster"}, expected, next);
         if (!isSet) {
-            throw new MigrationException("a node or another migration has taken the keys '" + to + "…' meanwhile");
+            throw new MigrationException("a node or another migration has taken the keys '" + to
+                    + "…' meanwhile: give another --redis-prefix");
         }
     }
 

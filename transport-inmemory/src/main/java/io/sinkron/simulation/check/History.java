@@ -152,7 +152,8 @@ public final class History<I, O> {
     private Draft<I, O> open(int id) {
         Draft<I, O> draft = drafts.get(id);
         if (!draft.open) {
-            throw new IllegalStateException("operation " + id + " (" + draft.input + ") has ended already");
+            throw new IllegalStateException(
+                    "invalid History: operation " + id + " (" + draft.input + ") has ended already");
         }
         return draft;
     }
@@ -215,8 +216,8 @@ public final class History<I, O> {
             Objects.requireNonNull(input, "input");
             Objects.requireNonNull(output, "output");
             if (returnedOrder <= invokedOrder) {
-                throw new IllegalArgumentException(
-                        "operation " + id + " returned at " + returnedOrder + ", before " + invokedOrder);
+                throw new IllegalArgumentException("invalid History: operation " + id + " returned at " + returnedOrder
+                        + ", before " + invokedOrder);
             }
         }
 

@@ -267,8 +267,8 @@ final class Connections {
             } catch (MalformedMessageException e) {
                 end(address + " sent a malformed message: " + e.getMessage());
             } catch (RuntimeException e) {
-                LOG.error("The listener of the {} failed", this, e);
-                end("the listener failed: " + e);
+                LOG.error("Internal error in Sinkron while handling the {}; please report it", this, e);
+                end("internal error while handling the connection: " + e);
             }
             String reason = endedHere;
             if (reason != null) {
@@ -357,7 +357,7 @@ final class Connections {
             try {
                 context.listener().closed(this, reason);
             } catch (RuntimeException e) {
-                LOG.error("The listener of the {} failed", this, e);
+                LOG.error("Internal error in Sinkron while handling the {}; please report it", this, e);
             }
         }
     }

@@ -262,7 +262,11 @@ public final class InMemoryTransport implements Transport {
             LOG.error("Node {} cannot read a message of node {}", self, envelope.from(), e);
             network.countDropped();
         } catch (RuntimeException e) {
-            LOG.error("The receiver of node {} failed on a message of node {}", self, envelope.from(), e);
+            LOG.error(
+                    "Internal error in Sinkron at node {} while handling a message of node {}; please report it",
+                    self,
+                    envelope.from(),
+                    e);
         }
     }
 

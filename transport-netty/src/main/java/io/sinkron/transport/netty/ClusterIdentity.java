@@ -90,7 +90,8 @@ final class ClusterIdentity {
 
     private void join(long id, String why) {
         expected = id;
-        news = Optional.of("this node has a new disk and joins the cluster " + Long.toHexString(id) + ", as " + why);
+        news = Optional.of(
+                "this node has a new data directory and joins the cluster " + Long.toHexString(id) + ", as " + why);
     }
 
     /** The configured nodes that have named no cluster so far. */
@@ -129,7 +130,7 @@ final class ClusterIdentity {
                     + ", though both have the same name: check addresses and data directories";
         }
         return "node " + node + " belongs to the cluster " + Long.toHexString(id)
-                + ", and this one has a new disk and doesn't know its cluster yet. The nodes that it was configured with (--peers) must name one: "
+                + ", and this one has a new data directory and doesn't know its cluster yet. The nodes that it was configured with (--peers) must name one: "
                 + shown();
     }
 

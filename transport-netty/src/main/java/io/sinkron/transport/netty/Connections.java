@@ -56,7 +56,10 @@ final class Connections {
             }
             return true;
         } catch (RuntimeException e) {
-            sockets.log().error("internal error while handling an event of a client connection", e);
+            sockets.log()
+                    .error(
+                            "internal error in Sinkron while handling a client connection; please report it with this stack trace",
+                            e);
             return false;
         }
     }

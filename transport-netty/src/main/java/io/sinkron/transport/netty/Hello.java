@@ -187,8 +187,9 @@ record Hello(
 
     private static void compare(String what, VersionRange theirs, VersionRange ours) throws BadFrameException {
         if (theirs.common(ours).isEmpty()) {
-            throw new BadFrameException("the releases are incompatible: " + what + " of version " + theirs
-                    + " were offered, but only " + ours + " are accepted. Don't skip a release when you upgrade");
+            throw new BadFrameException("the two nodes run incompatible releases of Sinkron: in their handshake, "
+                    + what + " of version " + theirs + " were offered, but only " + ours
+                    + " are accepted. Don't skip a release when you upgrade");
         }
     }
 }

@@ -251,7 +251,10 @@ final class InboundHandler extends SimpleChannelInboundHandler<Frame> {
         try {
             wiring.context().receiver().receivedMore(peer.from(), peer.incarnation(), message);
         } catch (RuntimeException e) {
-            wiring.log().error("internal error while handling a message from node " + peer.from(), e);
+            wiring.log()
+                    .error(
+                            "internal error while handling a message from node " + peer.from() + "; please report it",
+                            e);
         }
     }
 

@@ -62,7 +62,7 @@ final class TcpConnection implements Connection, Backlog.Holder {
     @Override
     public void send(Message message) {
         if (version == 0) {
-            close("a message was sent before the connection had opened");
+            close("internal error: a message was sent before the connection had opened");
             return;
         }
         byte[] bytes = shared.context().codec().encode(message, version);

@@ -134,7 +134,10 @@ final class PlainData {
                                 .noneMatch(field -> field.getName().contains("$")),
                 value,
                 "is a proxy, or has generated state");
-        require(!ValueFields.isConstant(value), value, "is a constant of its class");
+        require(
+                !ValueFields.isConstant(value),
+                value,
+                "is a constant of its class, and a copy would not be the same object");
     }
 
     /**

@@ -67,7 +67,10 @@ final class PureCode {
             try (InputStream bytecode = owner.getResourceAsStream("/" + path + ".class")) {
                 new ClassReader(bytecode).accept(finder, ClassReader.SKIP_DEBUG);
             } catch (IOException unreadable) {
-                throw new IllegalArgumentException("The bytecode of " + call + " can't be read", unreadable);
+                throw new IllegalArgumentException(
+                        "The bytecode of " + call
+                                + " can't be read, so the cache can't check that a value is safe to copy",
+                        unreadable);
             }
             Assert.isTrue(finder.hasCode && (finder.isFinal || !isVirtual), "Jackson runs unknown code in " + call);
         }

@@ -105,7 +105,7 @@ final class Template implements Supplier<Object> {
         try {
             return maker.make(own);
         } catch (ReflectiveOperationException failed) {
-            throw new IllegalStateException("A cached value could not be copied", failed);
+            throw new IllegalStateException("A cached value could not be copied for its caller; see the cause", failed);
         }
     }
 

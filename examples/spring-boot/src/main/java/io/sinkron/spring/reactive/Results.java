@@ -55,7 +55,8 @@ public final class Results {
                 adapter(ClassUtils.resolveClassName(ResultKind.FLOW_CLASS, Results.class.getClassLoader()))
                         .fromPublisher(result);
             case MONO, SUSPENDING -> result.singleOrEmpty();
-            case OTHER, FUTURE -> throw new IllegalArgumentException(kind + " is not reactive");
+            case OTHER, FUTURE ->
+                throw new IllegalArgumentException("Internal error: the result kind " + kind + " is not reactive");
         };
     }
 
