@@ -182,7 +182,8 @@ public final class ClusterRecovery {
     private static DirectoryOwner owner(Disk disk, LogInspector.Contents contents) throws IOException {
         return DirectoryOwner.parse(contents.owner())
                 .orElseThrow(() -> new IOException("the log in " + disk.describe()
-                        + " doesn't name its node: start its node once with this release, and stop it"));
+                        + " doesn't name its node: start that node once with this release, stop it,"
+                        + " and try again"));
     }
 
     private static RecoveredCluster recovered(NodeId self, Map<NodeId, String> voters, LogInspector.Contents log)

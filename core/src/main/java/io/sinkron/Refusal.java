@@ -60,7 +60,7 @@ public interface Refusal extends Answer {
                         case "owner-moving" -> "the queue is being handed over to another member";
                         case "owner-silent" -> "the member that serves the queue did not answer in time";
                         case "the command's view or one of its sessions has ended" ->
-                            "the call had no effect, because a member joined or left, or the consumer's session ended; retry it";
+                            "a member joined or left during the call, or the consumer's session ended; retry it";
                         case "the cache's memory has moved, or is about to" ->
                             "the caches are being moved to another store";
                         default -> reason;

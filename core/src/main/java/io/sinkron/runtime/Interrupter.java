@@ -76,7 +76,10 @@ public final class Interrupter {
             try {
                 thread.interrupt();
             } catch (Throwable failed) {
-                LOG.warn("Interrupting the thread {} has failed", thread.getName(), failed);
+                LOG.warn(
+                        "Could not interrupt the thread {}, so the application's code on it may keep running",
+                        thread.getName(),
+                        failed);
             }
             delivery.complete(null);
             delivery = nextDelivery();

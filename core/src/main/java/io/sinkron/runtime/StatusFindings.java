@@ -173,14 +173,15 @@ public final class StatusFindings {
 
     private static void addOfState(StateUse use, List<Finding> findings) {
         if (use.budgetBytes() < MEBIBYTE) {
-            findings.add(FindingCode.STATE_FULL.finding(
-                    "new messages and longer cache values are refused, because the disk of a member has no room"));
+            findings.add(
+                    FindingCode.STATE_FULL.finding("new messages and cache writes that need more space are refused,"
+                            + " because the disk of a member has no room"));
             return;
         }
         if (use.isFull()) {
-            findings.add(FindingCode.STATE_FULL.finding(
-                    "new messages and longer cache values are refused, because the replicated state has reached its"
-                            + " budget, " + sizes(use)));
+            findings.add(
+                    FindingCode.STATE_FULL.finding("new messages and cache writes that need more space are refused,"
+                            + " because the replicated state has reached its" + " budget, " + sizes(use)));
         }
         if (use.percent() >= FILLING_PERCENT) {
             findings.add(FindingCode.STATE_FILLING.finding(

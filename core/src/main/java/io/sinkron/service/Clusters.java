@@ -206,7 +206,8 @@ public final class Clusters implements ClusterService {
     private void checkAllKnow(int level, NodeStatus status) {
         List<String> reasons = reasonsNotReady();
         if (!reasons.isEmpty()) {
-            throw unavailable("this node's list of members may be out of date: " + String.join(", ", reasons));
+            throw unavailable("cannot raise the feature level until this node is ready, because its"
+                    + " list of members may be out of date: " + String.join(", ", reasons));
         }
         for (NodeId member : status.group().memberAddresses().keySet()) {
             int known = FeatureLevelKeeper.levelOf(member, status.active());

@@ -119,7 +119,8 @@ public final class FileDisk implements Disk {
                     FileChannel.open(directory.resolve(LOCK_NAME), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             FileLock held = channel.tryLock();
             if (held == null) {
-                throw new DirectoryInUseException("the directory " + directory + " is in use by another process");
+                throw new DirectoryInUseException("the directory " + directory
+                        + " is in use by another process; stop that process, or use another data directory");
             }
             lockChannel = channel;
             retry.allow(true);

@@ -38,7 +38,8 @@ public record FileLogOptions(int segmentBytes, int writeBufferBytes) {
         require("segmentBytes", segmentBytes, BLOCK_BYTES, RecordFormat.MAX_SEGMENT_BYTES);
         require("writeBufferBytes", writeBufferBytes, BLOCK_BYTES, 64 << 20);
         if (segmentBytes % BLOCK_BYTES != 0) {
-            throw new IllegalArgumentException("segmentBytes " + segmentBytes + " is not a multiple of " + BLOCK_BYTES);
+            throw new IllegalArgumentException("segmentBytes " + segmentBytes + " is not a multiple of " + BLOCK_BYTES
+                    + "; correct the option logSegmentBytes");
         }
     }
 

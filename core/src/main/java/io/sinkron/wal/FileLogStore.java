@@ -103,8 +103,8 @@ public final class FileLogStore implements LogStore {
      */
     public FileLogStore ownedBy(String name) {
         if (name.getBytes(StandardCharsets.UTF_8).length > MAX_OWNER_BYTES) {
-            throw new IllegalArgumentException("the names in '" + name + "' are too long for a data directory: at most "
-                    + MAX_OWNER_BYTES + " bytes are allowed");
+            throw new IllegalArgumentException("the node and cluster names in '" + name
+                    + "' are too long for a data directory: at most " + MAX_OWNER_BYTES + " bytes are allowed");
         }
         owner = name;
         return this;
@@ -193,7 +193,8 @@ public final class FileLogStore implements LogStore {
         }
         log.passedOver()
                 .ifPresent(damage -> LOG.warn(
-                        "{}; continuing with the previous snapshot and the log from entry {} on",
+                        "{}; continuing with the previous snapshot and the log from entry {} on."
+                                + " No data is lost, but check the disk",
                         damage.getMessage(),
                         log.state().terms().first()));
     }

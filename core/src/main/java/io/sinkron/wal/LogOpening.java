@@ -111,7 +111,8 @@ final class LogOpening {
                 piece.clear().limit(Math.min(piece.capacity(), to - offset));
                 if (file.read(offset, piece) < piece.limit()) {
                     throw new IOException("a log segment ended unexpectedly at offset " + (offset + piece.position())
-                            + " while it was read again");
+                            + " while the log was being opened; check the disk, and that no other program"
+                            + " changes the data directory");
                 }
                 file.write(offset, piece.flip());
             }

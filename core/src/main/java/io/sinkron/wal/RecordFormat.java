@@ -377,7 +377,8 @@ public final class RecordFormat {
                 int read = file.read(offset, window);
                 if (read < wanted) {
                     throw new IOException("the log file " + name + " shrank while it was read: it ended at "
-                            + (offset + read) + ", its size was " + size);
+                            + (offset + read) + ", its size was " + size
+                            + ". Check the disk, and that no other program changes the data directory");
                 }
                 window.flip();
                 windowAt = offset;

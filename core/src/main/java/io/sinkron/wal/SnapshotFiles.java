@@ -400,7 +400,7 @@ final class SnapshotFiles {
             long usable = disk.usableBytes();
             if (usable < bytes) {
                 throw new NoRoomException("no room in " + disk.describe() + " for a snapshot: " + usable
-                        + " bytes are left, and the next segment of the log needs most of " + bytes);
+                        + " bytes are left, but " + bytes + " are needed, including a reserve for the log");
             }
         }
 

@@ -93,7 +93,7 @@ final class MoveTransfer {
 
     /** Returns the first request; empty if nothing may move. */
     Optional<InternalRequest> begin() {
-        return to().equals(source) ? stop("it is the same queue") : Optional.of(describe(to()));
+        return to().equals(source) ? stop("a queue can't move messages to itself") : Optional.of(describe(to()));
     }
 
     /** Takes any answer but that of a successful enqueue. Returns the next request; empty if no message may move now. */

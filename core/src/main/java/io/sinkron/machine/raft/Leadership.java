@@ -196,7 +196,7 @@ final class Leadership {
                     : new TransferStarted.Refused("leadership is being transferred to " + successor.get());
         }
         if (overlaps()) {
-            return new TransferStarted.Refused("the leader has just been elected");
+            return new TransferStarted.Refused("the leader has just been elected; retry shortly");
         }
         List<NodeId> able = reconfiguration.successors();
         Optional<NodeId> target = wanted.isPresent()
@@ -289,7 +289,7 @@ final class Leadership {
                         Reason.IN_PROGRESS, "another change of membership is under way: " + now);
             }
             if (state.commitIndex() < replication.firstIndex()) {
-                return new Reconfigured.Refused(Reason.NOT_READY, "the leader has just been elected");
+                return new Reconfigured.Refused(Reason.NOT_READY, "the leader has just been elected; retry shortly");
             }
             var objection = MembershipRules.objection(now, change);
             if (objection.isPresent()) {

@@ -96,8 +96,9 @@ final class RaftState {
             cluster = configurations.at(commitIndex).cluster();
         }
         if (log.lastTerm() > term) {
-            throw new IllegalArgumentException("the data directory is inconsistent: its log ends in term "
-                    + log.lastTerm() + ", beyond the recovered term " + term);
+            throw new IllegalArgumentException(
+                    "the data directory is inconsistent: its log ends in term " + log.lastTerm()
+                            + ", beyond the recovered term " + term + ". Replace this member (see docs/operations.md)");
         }
     }
 
@@ -128,7 +129,8 @@ final class RaftState {
         long snapshotIndex = snapshot.map(StoredSnapshot::index).orElse(0L);
         if (!headers.isEmpty() && headers.baseIndex() > snapshotIndex) {
             throw new IllegalArgumentException("the data directory is inconsistent: its log begins at "
-                    + (headers.baseIndex() + 1) + ", so entries are missing after index " + snapshotIndex);
+                    + (headers.baseIndex() + 1) + ", so entries are missing after index " + snapshotIndex
+                    + ". Replace this member (see docs/operations.md)");
         }
         if (headers.isEmpty()) {
             headers.reset(snapshotIndex, 0, 0);
@@ -144,7 +146,7 @@ final class RaftState {
         if (snapshot.isPresent() && !log.matches(snapshotIndex, snapshot.get().term())) {
             throw new IllegalArgumentException("the data directory is inconsistent: its log, from " + log.baseIndex()
                     + " to " + log.lastIndex() + ", doesn't fit the snapshot at index " + snapshotIndex + " term "
-                    + snapshot.get().term());
+                    + snapshot.get().term() + ". Replace this member (see docs/operations.md)");
         }
         return log;
     }

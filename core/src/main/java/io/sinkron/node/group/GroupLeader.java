@@ -94,19 +94,24 @@ final class GroupLeader {
         }
         if (takesVote(change, self) && leaving.containsKey(self) && !hasHandedOver) {
             if (now - leaving.get(self).sinceNanos < GATHER_NANOS) {
-                return notNow(attempt, "the change removes the leader, which must first choose its successor");
+                return notNow(
+                        attempt, "the change removes the leader, which must first choose its successor; retry shortly");
             }
             hasHandedOver = true;
             for (NodeId voter : group.votingNodes()) {
                 if (stays(voter, now) && raft.transfer(Optional.of(voter), now) instanceof TransferStarted.Started) {
-                    return notNow(attempt, "the change removes the leader; " + voter + " takes over first");
+                    return notNow(
+                            attempt, "the change removes the leader; " + voter + " takes over first, so retry shortly");
                 }
             }
         }
         if (mustDrain(change, current, active)) {
             duties.drain(change.removed(), now + DRAIN_NANOS, now);
             return decision(
-                    attempt, Verdict.DRAINING, change.removed() + " must first hand over their queues and cache keys");
+                    attempt,
+                    Verdict.DRAINING,
+                    "the members " + change.removed() + " must first hand over their queues and cache keys;"
+                            + " retry their removal shortly");
         }
         return decision(attempt, raft.reconfigure(change, now));
     }
@@ -212,13 +217,13 @@ final class GroupLeader {
                 case BAD_REQUEST -> decision(attempt, Verdict.BAD_REQUEST, refused.detail());
             };
         }
-        return notNow(attempt, "the member that was asked is not the leader");
+        return notNow(attempt, "the member that was asked is not the leader; retry shortly");
     }
 
     /** Decides on a transfer of leadership; empty if the request is outdated. */
     Optional<Decision> decide(NodeId from, long fromIncarnation, HandOver ask, long now) {
         if (raft.role() != Role.LEADER || raft.term() != ask.term()) {
-            return Optional.of(notNow(ask.attempt(), "the member that was asked is not the leader"));
+            return Optional.of(notNow(ask.attempt(), "the member that was asked is not the leader; retry shortly"));
         }
         if (!isNewest(from, fromIncarnation, ask.attempt())) {
             return Optional.empty();
@@ -243,7 +248,7 @@ final class GroupLeader {
                 ask.attempt(),
                 outcome instanceof TransferStarted.Refused refused
                         ? refused.detail()
-                        : "the member that was asked is not the leader"));
+                        : "the member that was asked is not the leader; retry shortly"));
     }
 
     private boolean isNewest(NodeId from, long fromIncarnation, long attempt) {

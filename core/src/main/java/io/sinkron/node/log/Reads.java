@@ -187,7 +187,7 @@ public final class Reads {
         }
         if (command instanceof QueueCommand.ListQueues list) {
             if (!state.hasQueues()) {
-                return new Refusal.Unavailable("the queues have just moved to an external store", 100);
+                return new Refusal.Unavailable("the queues have just moved to an external store; list them again", 100);
             }
             return new QueueReply.QueueList(state.queues().list(list.after(), list.limit(), clusterTimeMillis));
         }

@@ -46,7 +46,11 @@ record CacheParts<K, V>(
     /** Logs a failure of the application's code if the call that would have thrown it has ended. */
     void logIfUnseen(Operation<?> call, String code, Throwable failure) {
         if (call.isOver()) {
-            LOG.warn("The {} of the cache '{}' failed after its call had ended", code, config.name(), failure);
+            LOG.warn(
+                    "The {} of the cache '{}' failed after its call had ended, so no caller sees this exception",
+                    code,
+                    config.name(),
+                    failure);
         }
     }
 

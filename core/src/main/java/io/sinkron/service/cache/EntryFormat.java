@@ -197,8 +197,8 @@ final class EntryFormat<K, V> {
     private static byte[] payload(Bytes stored) {
         int unknown = stored.at(0) & ~(LOADED | IDLE | LoadTimes.FLAG);
         if (unknown != 0) {
-            throw new IllegalStateException(
-                    "the cache entry was written by a later release, with the unknown flags " + unknown);
+            throw new IllegalStateException("the cache entry was written by a later release, with the unknown flags "
+                    + unknown + "; upgrade this node");
         }
         int head = (stored.at(0) & IDLE) == 0 ? 1 : 1 + Long.BYTES;
         return Arrays.copyOfRange(stored.array(), head, stored.size() - (LoadTimes.isIn(stored) ? Long.BYTES : 0));

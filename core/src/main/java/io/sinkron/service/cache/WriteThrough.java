@@ -174,7 +174,7 @@ final class WriteThrough<K, V> {
         if (unsettled != null) {
             throw new IndeterminateException(new Refusal.OutcomeUnknown(
                     "The cache's writer has stored the value, but the cache may still hold an older one that"
-                            + " was loaded meanwhile: "
+                            + " was loaded meanwhile. The cache could not be updated: "
                             + Failures.cause(unsettled).getMessage()));
         }
         return null;

@@ -194,7 +194,7 @@ final class JdkLocks {
             boolean isLost = !last.isValid();
             last.close();
             if (isLost) {
-                throw Claims.lost(key.lock(), "check or undo the work that it guarded; it is unlocked");
+                throw Claims.lost(key.lock(), "check or undo the work that it guarded. Don't repeat this unlock()");
             }
         }
 

@@ -75,7 +75,10 @@ final class LossNotice {
             try {
                 action.run();
             } catch (Exception failed) {
-                LOG.warn("An onLost action of the application failed", failed);
+                LOG.warn(
+                        "An onLost action of the application failed; check that the work under the lost lock"
+                                + " has stopped",
+                        failed);
             } finally {
                 returned.complete(null);
             }
