@@ -74,7 +74,10 @@ final class EventRoutes {
                 request.queryChoice("scope", SCOPES, false), request.role().includes(Role.READ));
         if (readers() >= MAX_READERS) {
             throw new ProblemException(Problem.unavailable(
-                    "too-many-readers", "At most " + MAX_READERS + " clients may read events at one node", 10));
+                    "too-many-readers",
+                    "At most " + MAX_READERS + " clients may read events at one node; close a stream,"
+                            + " or use another node",
+                    10));
         }
         return Pending.of(Response.streaming("text/event-stream", sink -> begin(selection, sink))
                 .withHeaders(UNBUFFERED));

@@ -66,7 +66,7 @@ final class Failures {
             case "no-such-key" -> Problem.of(404, refusal.code(), "There is no such key", detail);
             case "no-such-member" -> Problem.of(404, refusal.code(), "There is no such member", detail);
             case "change-in-progress" ->
-                Problem.of(409, refusal.code(), "Another change of the members is not finished", detail);
+                Problem.of(409, refusal.code(), "Another membership change is in progress", detail);
             case "no-such-queue" -> Problem.of(404, refusal.code(), "There is no such queue", detail);
             case "no-such-job" -> Problem.of(404, refusal.code(), "There is no such job", detail);
             case "job-state" -> Problem.of(409, refusal.code(), "The job's state does not allow this", detail);

@@ -75,7 +75,7 @@ final class Preconditions {
     static ProblemException failed(long version) {
         return new ProblemException(Failures.versionMismatch(
                 (version == 0 ? "The key is absent" : "The key has the version " + version)
-                        + ", which the request's conditions exclude",
+                        + ", so the request's If-Match or If-None-Match condition fails",
                 version));
     }
 

@@ -49,7 +49,7 @@ final class QueueJson {
     static void checkOther(String field, String queue, String to) {
         Input.checkQueue(field, to);
         if (to.equals(queue)) {
-            throw ProblemException.badRequest(field, "'" + field + "' must be another queue");
+            throw ProblemException.badRequest(field, "'" + field + "' must differ from the queue in the path");
         }
     }
 

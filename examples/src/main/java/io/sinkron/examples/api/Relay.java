@@ -68,7 +68,8 @@ final class Relay {
                 .findFirst()
                 .orElseThrow(() -> ProblemException.badRequest(AT, "The cluster has no member '" + at.get() + "'"));
         if (!member.live()) {
-            throw new ProblemException(away(member, "is not live"));
+            throw new ProblemException(
+                    away(member, "is not live, so the request can't be relayed to it; check that it is running"));
         }
         if (Api.http(member).isEmpty()) {
             throw ProblemException.badRequest(
@@ -82,7 +83,7 @@ final class Relay {
         }
         return Optional.of(pass(request, member)
                 .map(Relay::answer)
-                .recover(failure -> away(member, "did not answer")
+                .recover(failure -> away(member, "did not answer the relayed request")
                         .outcome(request.method().equals("GET") ? Outcome.NOT_APPLIED : Outcome.UNKNOWN)
                         .toResponse()));
     }

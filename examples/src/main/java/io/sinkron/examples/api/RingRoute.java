@@ -41,7 +41,8 @@ final class RingRoute {
             throw ProblemException.badRequest(part, "'" + part + "' must not be empty");
         }
         if (ring.isEmpty()) {
-            throw new ProblemException(Problem.unavailable("no view", "No node is live yet", 1));
+            throw new ProblemException(
+                    Problem.unavailable("no view", "This node knows of no live member yet; retry shortly", 1));
         }
         queue.ifPresent(text -> Input.checkQueue("queue", text));
         if (name.isEmpty()) {

@@ -196,7 +196,7 @@ final class JobCommand {
                 if (waitedMillis >= waitMillis) {
                     String state = job.has("run_requested_at_ms")
                             ? "no instance has picked the request up yet; it stays open for up to a minute. "
-                            : "no instance has reported a run, and the request has ended. ";
+                            : "no instance has reported a run, and the request to run the job is no longer pending. ";
                     throw new CommandFailure(state + whyNotRun(job));
                 } else if (waitedMillis >= EXPLAIN_MILLIS && !isExplained) {
                     isExplained = true;
@@ -211,7 +211,7 @@ final class JobCommand {
         /** An instance doesn't report that it declines a request, so this infers the cause from the job's record. */
         private static String whyNotRun(JsonNode job) {
             if (job.path("paused").asBoolean()) {
-                return "The job was paused meanwhile";
+                return "The job was paused meanwhile; resume it, and request the run again";
             } else if (job.path("overdue").asBoolean()) {
                 return "The job is overdue too, so check that an instance that schedules it is running";
             } else if (!job.has("next_due_ms")) {

@@ -47,7 +47,7 @@ final class LockedRun {
             HeldLock lock = HeldLock.acquire(api, wanted, SystemClock::nanos);
             int status = runUnder(lock);
             if (!lock.release()) {
-                say("no server confirmed the release of the lock '" + wanted.name() + "'; it is free within "
+                say("no server confirmed the release of the lock '" + wanted.name() + "'; it expires within "
                         + wanted.timeToLive().toSeconds() + " s");
             }
             return status;

@@ -35,7 +35,7 @@ final class LogDirectory {
         }
         FileDisk disk = FileDisk.open(path);
         if (!LogInspector.isLog(disk)) {
-            throw wrong("'" + path + "' holds no log");
+            throw wrong("'" + path + "' holds no log; give a member's --data-dir");
         }
         try {
             return use.with(disk);

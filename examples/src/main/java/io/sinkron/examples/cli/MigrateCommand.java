@@ -156,7 +156,8 @@ final class MigrateCommand implements Callable<Integer> {
                 : RedisOptions.DEFAULT.withPrefix(newPrefix).prefix();
         require(
                 !to.equals(from) && !(to + ":").startsWith(from + ":mem:"),
-                "--redis needs a --redis-prefix apart from the old keys '" + from + ":…', such as " + from + "2");
+                "--redis needs a --redis-prefix for the migrated keys that doesn't overlap the old keys '" + from
+                        + ":…', such as " + from + "2");
         return Optional.of(new MigrationPlan.Redis(redis.text(), from, to));
     }
 
@@ -168,7 +169,9 @@ final class MigrateCommand implements Callable<Integer> {
         require(
                 List.of("none", "queues", "cache", "both").contains(word),
                 "--external is '" + external + "', but must be none, queues, cache or both");
-        require(redis == null || !word.equals("none"), "--external none contradicts --redis");
+        require(
+                redis == null || !word.equals("none"),
+                "--external none contradicts --redis: it says that the old cluster kept nothing in Redis");
         return Optional.of(External.valueOf(word.toUpperCase(Locale.ROOT)));
     }
 

@@ -149,7 +149,8 @@ final class OptionSources implements IDefaultValueProvider {
             throw new ParameterException(
                     option.command().commandLine(),
                     "Invalid value for option '" + option.longestName() + "': both '" + setting.value() + "' and '"
-                            + setting.asWritten() + "' exist; rename the one that is not in use");
+                            + setting.asWritten() + "' exist, and the value could mean either;"
+                            + " rename the one that is not in use");
         }
         return setting.asWritten();
     }

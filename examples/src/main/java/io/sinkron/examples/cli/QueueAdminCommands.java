@@ -210,8 +210,9 @@ final class QueueAdminCommands {
                 }
             }
             if (sources.size() != 1) {
-                throw new CommandFailure(quoted(name) + " takes the dead letters of "
-                        + Table.count(sources.size(), "queue", "queues") + "; name the target with --to");
+                throw new CommandFailure(
+                        quoted(name) + " takes the dead letters of " + Table.count(sources.size(), "queue", "queues")
+                                + "; name the target with --to, as the messages have no single queue to return to");
             }
             return sources.get(0);
         }

@@ -51,7 +51,10 @@ final class Signals implements AutoCloseable {
                 }
             }
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("This Java runtime lacks the module jdk.unsupported", e);
+            throw new IllegalStateException(
+                    "This Java runtime lacks the module jdk.unsupported, which is needed to handle signals;"
+                            + " use a full JDK or JRE",
+                    e);
         }
     }
 

@@ -25,7 +25,9 @@ final class Await {
             throw e.getCause() instanceof RuntimeException known ? known : new CompletionException(e.getCause());
         } catch (TimeoutException e) {
             throw new IllegalStateException(
-                    "the demo gave up waiting for the cluster after " + PATIENCE.toSeconds() + " s", e);
+                    "the demo gave up waiting for the cluster after " + PATIENCE.toSeconds()
+                            + " s; the machine may be overloaded",
+                    e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("the demo was interrupted", e);

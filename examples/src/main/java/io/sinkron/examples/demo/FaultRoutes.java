@@ -74,7 +74,7 @@ final class FaultRoutes {
     }
 
     private BreakableTransport running(NodeId id) {
-        return cluster.transport(id).orElseThrow(() -> conflict("Node " + id + " is dead"));
+        return cluster.transport(id).orElseThrow(() -> conflict("Node " + id + " is dead; restart it first"));
     }
 
     private static ProblemException conflict(String detail) {

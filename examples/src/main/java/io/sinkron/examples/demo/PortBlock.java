@@ -45,7 +45,8 @@ final class PortBlock implements AutoCloseable {
                 }
             }
         }
-        throw new BindException("cannot open " + SIZE + " consecutive ports between " + FIRST + " and " + END);
+        throw new BindException("the demo needs " + SIZE + " consecutive free ports between " + FIRST + " and " + END
+                + " for its nodes, and found none; stop other programs that use this range");
     }
 
     /** Returns one of the block's free ports, by an index from 0 to 6. */

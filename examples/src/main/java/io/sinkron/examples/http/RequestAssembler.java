@@ -28,7 +28,10 @@ final class RequestAssembler {
         Throwable failure = head.decoderResult().cause();
         if (failure instanceof TooLongHttpLineException) {
             return Optional.of(Problem.of(
-                    414, "uri-too-long", "The request line is too long", "The request line is over the limit"));
+                    414,
+                    "uri-too-long",
+                    "The request line is too long",
+                    "The URL is too long; shorten its path or query"));
         }
         if (failure instanceof TooLongHttpHeaderException) {
             return Optional.of(Problem.of(
@@ -38,14 +41,14 @@ final class RequestAssembler {
                     "There are too many header fields, or too long ones"));
         }
         if (failure != null) {
-            return Optional.of(Problem.badRequest("", "Malformed HTTP: the head of the request is not valid"));
+            return Optional.of(Problem.badRequest("", "Malformed HTTP: the request line or a header is not valid"));
         }
         int hosts = head.headers().getAll(HttpHeaderNames.HOST).size();
         if (hosts > 1 || hosts < 1 && isVersion11()) {
             return Optional.of(Problem.badRequest("Host", "An HTTP/1.1 request needs exactly one Host field"));
         }
         if (head.headers().getAll(HttpHeaderNames.ORIGIN).size() > 1) {
-            return Optional.of(Problem.badRequest("Origin", "There is more than one Origin field"));
+            return Optional.of(Problem.badRequest("Origin", "The request has more than one Origin header"));
         }
         if (!isVersion11() && head.headers().contains(HttpHeaderNames.TRANSFER_ENCODING)) {
             return Optional.of(Problem.badRequest(

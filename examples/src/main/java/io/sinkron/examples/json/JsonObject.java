@@ -173,7 +173,9 @@ public final class JsonObject {
     public void end() {
         for (String name : members.keySet()) {
             if (!known.contains(name)) {
-                throw new JsonException(pathOf(name), "There is no field '" + pathOf(name) + "' here");
+                throw new JsonException(
+                        pathOf(name),
+                        "There is no field '" + pathOf(name) + "' in this route's body; see /openapi.yaml");
             }
         }
     }

@@ -105,7 +105,8 @@ public final class Migration {
                     + " add --redis and --redis-prefix; if it had none, add --external none");
         } else if (keys != null && isInLog) {
             throw new MigrationException("the old log has queues or cache keys, so the cluster ran without Redis: leave"
-                    + " out --redis, or say with --external what it kept there last");
+                    + " out --redis, or, if it moved to Redis later, add --external queues, cache or both"
+                    + " to say what it kept there");
         } else if (keys != null && !keys.exist()) {
             throw new MigrationException("Redis has no old queue or cache key with the prefix '"
                     + plan.redis().orElseThrow().oldPrefix() + "': check --redis and --old-redis-prefix; if the cluster"
@@ -140,7 +141,8 @@ public final class Migration {
             }
         }
         if (!filesIn(unfinished).isEmpty() && !Files.exists(mark)) {
-            throw new MigrationException("'" + unfinished + "' is in the way: remove it, or give another --to");
+            throw new MigrationException("'" + unfinished + "' is in the way: the migration needs it as its"
+                    + " working directory. Move it away, or give another --to");
         }
         FileDisk.open(unfinished).close();
         Files.write(mark, List.of());
@@ -169,12 +171,13 @@ public final class Migration {
         List<String> report = new ArrayList<>(Files.readAllLines(file));
         if (report.size() <= source.size() || !report.subList(0, source.size()).equals(source)) {
             throw new MigrationException("'" + target + "' was migrated from other data, or an old node has run since:"
-                    + " give another --to");
+                    + " to migrate the current data, give another --to");
         }
         long id = Long.parseLong(report.get(source.size()).substring(CLUSTER_ID.length()), 16);
         if (keys != null && !keys.isCopiedFor(id)) {
             throw new MigrationException(
-                    "Redis doesn't have the keys that were migrated with '" + target + "': give another --to");
+                    "'" + target + "' holds an earlier migration, but Redis doesn't have the keys that it copied:"
+                            + " check --redis and --redis-prefix, or give another --to to migrate again");
         }
         report.add(0, "already migrated; nothing was changed");
         return report;

@@ -52,8 +52,8 @@ record OldCluster(
             OldLog log = release.read(directory.getValue());
             disks.put(node, new Disk(log.incarnation(), log.identity(), log.lastIndex(), log.lastTerm()));
             if (newest != null && log.contradicts(newest.getValue())) {
-                throw new MigrationException(
-                        "the directories of " + newest.getKey() + " and " + node + " are from different clusters");
+                throw new MigrationException("the directories of " + newest.getKey() + " and " + node
+                        + " are from different clusters; give only those of one cluster");
             }
             if (newest == null || OldLog.NEWEST_LAST.compare(log, newest.getValue()) > 0) {
                 newest = Map.entry(node, log);

@@ -75,7 +75,7 @@ final class OldKeys implements AutoCloseable {
         try {
             return RedisURI.create(uri);
         } catch (IllegalArgumentException e) {
-            throw new MigrationException("--redis: give the URI that the old nodes ran with");
+            throw new MigrationException("--redis is not a valid Redis URI: give the URI that the old nodes ran with");
         }
     }
 
@@ -147,7 +147,8 @@ final class OldKeys implements AutoCloseable {
         }
         if (epoch(meta) > epoch && !meta.containsKey("caller")) {
             throw new MigrationException(key + " in Redis has the epoch " + epoch(meta) + ", and the logs end at epoch "
-                    + epoch + ": the directories are earlier copies, or another cluster's");
+                    + epoch + ": the directories are earlier copies, or another cluster's."
+                    + " Give the directories that the old nodes last used with this Redis");
         }
     }
 

@@ -48,7 +48,7 @@ final class OldRelease implements Closeable {
         }
         try (Stream<Path> files = Files.list(directory)) {
             if (files.noneMatch(file -> String.valueOf(file.getFileName()).startsWith("wal-"))) {
-                throw new MigrationException("'" + directory + "' holds no log");
+                throw new MigrationException("'" + directory + "' holds no log; give an old node's data directory");
             }
         }
         OldValue disk = type("wal.FileDisk").call("open", directory);

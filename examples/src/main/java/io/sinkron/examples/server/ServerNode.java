@@ -131,7 +131,8 @@ public final class ServerNode implements AutoCloseable {
         if (!client.rights().isEmpty()) {
             client.close();
             throw new IOException("--tls-cert: the certificate is limited to the rights " + client.rights()
-                    + ", and a server needs one for all names; give the rights to its tokens instead");
+                    + ", but a server needs an unrestricted certificate;"
+                    + " to restrict HTTP callers, put the rights into --token-file");
         }
         return client;
     }
@@ -236,7 +237,7 @@ public final class ServerNode implements AutoCloseable {
             return Pending.of(
                     request.rawPath().equals("/health/live")
                             ? Response.ok(w -> w.text("status", "live"))
-                            : Problem.unavailable("starting", "The node is starting", 1)
+                            : Problem.unavailable("starting", "The node is starting; retry shortly", 1)
                                     .toResponse());
         }
 
