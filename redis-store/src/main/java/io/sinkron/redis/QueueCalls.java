@@ -84,7 +84,8 @@ final class QueueCalls {
         synchronized (waiting) {
             if (outstanding >= channel.maxOutstanding()) {
                 return CompletableFuture.failedFuture(new StoreException(
-                        outstanding + " calls are already waiting for Redis, which is the limit", false));
+                        outstanding + " calls are already waiting for Redis, which is the limit (maxOutstanding)",
+                        false));
             }
             outstanding++;
             waiting.add(mine);
@@ -206,7 +207,8 @@ final class QueueCalls {
                 answer.completeExceptionally(StoreErrors.of(error));
             } else if (replies.size() != batch.size()) {
                 answer.completeExceptionally(new StoreException(
-                        "Unexpected reply: Redis answered for " + replies.size() + " of " + batch.size() + " queues",
+                        StoreErrors.UNEXPECTED + "Redis answered for " + replies.size() + " of " + batch.size()
+                                + " queues",
                         true));
             } else {
                 complete(answer, replies.get(i));

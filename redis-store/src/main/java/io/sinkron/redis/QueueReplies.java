@@ -46,7 +46,8 @@ final class QueueReplies {
         try {
             return reply instanceof byte[] text ? read(op, text) : read(op, (List<?>) reply, before);
         } catch (RuntimeException e) {
-            throw new MalformedMessageException("Unexpected reply from Redis to a queue operation: " + e);
+            throw new MalformedMessageException(
+                    StoreErrors.UNEXPECTED + "cannot read the result of a queue operation: " + e);
         }
     }
 
@@ -88,7 +89,8 @@ final class QueueReplies {
     }
 
     private static MalformedMessageException unknown(char code) {
-        return new MalformedMessageException("Unexpected reply from Redis to a queue operation: '" + code + "'");
+        return new MalformedMessageException(
+                StoreErrors.UNEXPECTED + "cannot read the result of a queue operation: '" + code + "'");
     }
 
     /**
@@ -121,7 +123,8 @@ final class QueueReplies {
             }
             return -1;
         } catch (RuntimeException e) {
-            throw new MalformedMessageException("Unexpected reply from Redis to a queue operation: " + e);
+            throw new MalformedMessageException(
+                    StoreErrors.UNEXPECTED + "cannot read the result of a queue operation: " + e);
         }
     }
 
@@ -282,9 +285,8 @@ final class QueueReplies {
         static Leaving read(byte[] packed) throws MalformedMessageException {
             ByteBuffer in = ByteBuffer.wrap(packed);
             if (in.remaining() < 4) {
-                throw new MalformedMessageException(
-                        "A dead letter or redriven message in Redis is damaged: it has only " + in.remaining()
-                                + " bytes");
+                throw new MalformedMessageException(StoredMessage.DAMAGED
+                        + "it is a dead letter or redriven message of only " + in.remaining() + " bytes");
             }
             String to = new String(StoredMessage.take(in, in.getInt()), StandardCharsets.UTF_8);
             String reason = new String(StoredMessage.take(in, in.getInt()), StandardCharsets.UTF_8);
@@ -362,7 +364,7 @@ final class QueueReplies {
         }
         if (at != mask.length) {
             throw new MalformedMessageException(
-                    "Unexpected reply: Redis answered for " + mask.length + " of " + at + " receipts");
+                    StoreErrors.UNEXPECTED + "Redis answered for " + mask.length + " of " + at + " receipts");
         }
         return stale;
     }
@@ -374,7 +376,8 @@ final class QueueReplies {
                     ? Optional.empty()
                     : Optional.of(new QueueInfo(queue, Long.parseLong(text(reply, 17)), counted(reply)));
         } catch (RuntimeException e) {
-            throw new MalformedMessageException("Unexpected reply from Redis while reading a queue: " + e);
+            throw new MalformedMessageException(
+                    StoreErrors.UNEXPECTED + "cannot read the result of a request for queue statistics: " + e);
         }
     }
 

@@ -557,7 +557,8 @@ final class RedisChannel {
         if (outstanding.incrementAndGet() > maxOutstanding) {
             outstanding.decrementAndGet();
             return CompletableFuture.failedFuture(new StoreException(
-                    maxOutstanding + " commands are already waiting for Redis, which is the limit", false));
+                    maxOutstanding + " commands are already waiting for Redis, which is the limit (maxOutstanding)",
+                    false));
         }
         AsyncCommand<byte[], byte[], T> command = new AsyncCommand<>(new Command<>(type, output, args));
         batch.commands().add(command);

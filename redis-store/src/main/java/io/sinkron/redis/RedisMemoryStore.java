@@ -199,8 +199,8 @@ final class RedisMemoryStore implements MemoryStore {
                     try {
                         return CompletableFuture.completedFuture(usage(reply));
                     } catch (MalformedMessageException | RuntimeException e) {
-                        return CompletableFuture.failedFuture(
-                                new StoreException("Unexpected reply from Redis during cache maintenance: " + e, true));
+                        return CompletableFuture.failedFuture(new StoreException(
+                                StoreErrors.UNEXPECTED + "cannot read the result of cache maintenance: " + e, true));
                     }
                 });
     }
@@ -334,7 +334,7 @@ final class RedisMemoryStore implements MemoryStore {
 
     private static MemoryAnswer read(List<Object> reply, long clusterMillis) throws MalformedMessageException {
         if (reply.size() < 2 || !(reply.get(0) instanceof byte[] code) || !(reply.get(1) instanceof byte[] value)) {
-            throw new MalformedMessageException("Unexpected reply from Redis to a cache operation");
+            throw new MalformedMessageException(StoreErrors.UNEXPECTED + "cannot read the result of a cache operation");
         }
         try {
             return switch (code[0]) {
@@ -344,11 +344,12 @@ final class RedisMemoryStore implements MemoryStore {
                 case 'g' -> new MemoryAnswer.Fetched(decode(value));
                 case 'a' -> new MemoryAnswer.Fetched(absent(code, number(value), clusterMillis));
                 default ->
-                    throw new MalformedMessageException("Unexpected reply from Redis to a cache operation: " + code[0]);
+                    throw new MalformedMessageException(
+                            StoreErrors.UNEXPECTED + "cannot read the result of a cache operation: " + code[0]);
             };
         } catch (NumberFormatException e) {
             throw new MalformedMessageException(
-                    "Unexpected reply: Redis answered a cache operation with a bad number: " + e.getMessage());
+                    StoreErrors.UNEXPECTED + "Redis answered a cache operation with a bad number: " + e.getMessage());
         }
     }
 
@@ -452,8 +453,7 @@ final class RedisMemoryStore implements MemoryStore {
             return new MemoryAnswer.Swept(count, next.equals(END) ? "" : next);
         } catch (NumberFormatException e) {
             throw new MalformedMessageException(
-                    "Unexpected reply: Redis answered a cache operation with a bad number while old cache entries were removed: "
-                            + e.getMessage());
+                    StoreErrors.UNEXPECTED + "Redis sent a bad count of removed cache entries: " + e.getMessage());
         }
     }
 

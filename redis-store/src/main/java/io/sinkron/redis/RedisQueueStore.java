@@ -193,8 +193,8 @@ final class RedisQueueStore implements QueueStore {
             QueueReplies reader = new QueueReplies(queue, epoch);
             try {
                 if (replies.size() > batch.size()) {
-                    throw new MalformedMessageException("Unexpected reply: Redis answered " + replies.size() + " of "
-                            + batch.size() + " operations");
+                    throw new MalformedMessageException(StoreErrors.UNEXPECTED + "Redis answered " + replies.size()
+                            + " of " + batch.size() + " operations");
                 }
                 for (int i = 0; i < replies.size(); i++) {
                     PendingOperation pending = batch.get(i);
@@ -212,7 +212,7 @@ final class RedisQueueStore implements QueueStore {
                         }
                     } else if (i < replies.size() - 1) {
                         throw new MalformedMessageException(
-                                "Unexpected reply: Redis ran further queue operations after an unfinished one");
+                                StoreErrors.UNEXPECTED + "Redis ran further queue operations after an unfinished one");
                     }
                 }
             } catch (MalformedMessageException e) {

@@ -243,7 +243,8 @@ final class RedisServers implements AutoCloseable {
         RedisAsyncCommands<byte[], byte[]> redis = connection.async();
         boolean isSeed = slots == Slots.CLUSTER && !target.isNode();
         Optional<String> refusal = durability.isReplica()
-                ? Optional.of("READONLY: it is a replica").filter(reason -> !isSeed)
+                ? Optional.of("READONLY: it is a replica, but Sinkron needs the primary")
+                        .filter(reason -> !isSeed)
                 : durability.refusal(options.acknowledge());
         if (refusal.isPresent()) {
             return CompletableFuture.failedFuture(new StoreException(refusal.get(), false));

@@ -27,6 +27,9 @@ import java.util.stream.Stream;
  * scripts, which say it themselves ({@code SINKRON 0} nothing, {@code SINKRON 1} something).
  */
 final class StoreErrors {
+    static final String UNEXPECTED = "Unexpected reply from Redis (please report this as a bug, unless another program"
+            + " writes to Sinkron's keys): ";
+
     /** Error codes of a server that takes no writes now. Another one may be the primary, or this one later. */
     private static final Set<String> NO_WRITES = Set.of(
             "READONLY",

@@ -24,6 +24,9 @@ record StoredMessage(
         Optional<String> group,
         Map<String, String> headers,
         Bytes body) {
+    static final String DAMAGED = "A message of the queue is damaged in Redis, so calls that read it fail. Check that"
+            + " no other program writes to Sinkron's keys; as a last resort, delete the queue."
+            + " The damage: ";
 
     /** The most bytes of a plain message. */
     static final int PLAIN_BYTES = 4_096;
@@ -84,15 +87,14 @@ record StoredMessage(
 
     static StoredMessage read(ByteBuffer in) throws MalformedMessageException {
         if (in.remaining() < 18) {
-            throw new MalformedMessageException(
-                    "A message in Redis is damaged: it has only " + in.remaining() + " bytes");
+            throw new MalformedMessageException(DAMAGED + "it has only " + in.remaining() + " bytes");
         }
         int priority = in.get();
         long enqueued = in.getLong();
         in.getLong(); // see expiresAtMillis
         byte[] tag = take(in, in.get() & 0xFF);
         if (tag.length < 8 || in.remaining() < 4) {
-            throw new MalformedMessageException("A message in Redis is damaged: it has no id");
+            throw new MalformedMessageException(DAMAGED + "it has no id");
         }
         byte[] group = take(in, in.getInt());
         WireReader content = new WireReader(in);
@@ -120,8 +122,8 @@ record StoredMessage(
     /** So many bytes from there. */
     static byte[] take(ByteBuffer in, int size) throws MalformedMessageException {
         if (size < 0 || size > in.remaining()) {
-            throw new MalformedMessageException("A message in Redis is damaged: a field needs " + size
-                    + " bytes, but only " + in.remaining() + " bytes are left");
+            throw new MalformedMessageException(
+                    DAMAGED + "a field needs " + size + " bytes, but only " + in.remaining() + " bytes are left");
         }
         byte[] taken = new byte[size];
         in.get(taken);

@@ -55,7 +55,8 @@ final class SeedFile {
             return Long.parseLong(text);
         } catch (NumberFormatException e) {
             throw new IllegalStateException(
-                    "the line '" + line + "' in the file of failed seeds, " + path + ", has no seed", e);
+                    "the line '" + line + "' in the file of failed seeds, " + path + ", has no seed; delete that line",
+                    e);
         }
     }
 

@@ -134,7 +134,9 @@ public final class SinkronProxyManager<K> extends AbstractCompareAndSwapBasedPro
             return getClientSideConfig().getRequestTimeoutNanos().isPresent()
                     ? BucketExceptions.timeoutReached(elapsedNanos, timeout.toNanos())
                     : new UnavailableException(new Refusal.Unavailable(
-                            "the bucket's earlier calls have not ended within the cache's timeout, " + timeout, 1));
+                            "earlier calls to this rate limit's bucket are still waiting for the cluster"
+                                    + " after the cache's timeout of " + timeout,
+                            1));
         }
     }
 

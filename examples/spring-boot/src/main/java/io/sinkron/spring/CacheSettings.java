@@ -155,7 +155,8 @@ final class CacheSettings {
             // The cluster would refuse every write of this cache, also the evictions.
             LOG.warn(
                     "Cache '{}' opens without its max-stored-size: this node doesn't know yet that the cluster has the"
-                            + " feature level {}. The bound applies once an instance has started at that level",
+                            + " feature level {}. Restart an instance once the cluster is reachable"
+                            + " and all its members are upgraded",
                     cache,
                     BOUNDED_LEVEL);
         } else {

@@ -11,7 +11,8 @@ import org.springframework.util.function.SingletonSupplier;
 /** Uses the application's mapper bean, or else a default mapper of the Jackson that is there. Prefers Jackson 3. */
 @NullMarked
 final class JacksonCodecs implements Codecs {
-    static final String NO_CLASSES = "Sinkron loads no class that the data names";
+    static final String NO_CLASSES =
+            "For security, Sinkron loads no class that the data names; use a String instead of a Class";
 
     private final SingletonSupplier<Codecs> chosen;
 

@@ -14,7 +14,8 @@ final class KeyTexts {
         return KeyText.of(key, part -> {
             Assert.isTrue(
                     !KeyText.isWithoutText(part),
-                    () -> "A key of " + part.getClass()
+                    () -> "A lock's key of " + part.getClass()
+                            + " has no toString(), so the lock's name"
                             + " differs from process to process: make it a record, give it a"
                             + " toString() with all that equals() compares, or choose another key");
             return null;

@@ -68,7 +68,8 @@ final class ListenerMethod {
                         && !AnnotatedElementUtils.hasAnnotation(source.beanClass(), Async.class),
                 ResultKind.isFlowWithoutBridge(method)
                         ? "a Flow needs kotlinx-coroutines-reactor; add this library"
-                        : "a message is acknowledged when the method has ended; return void, without @Async, and set"
+                        : "the method is @Async or has an unsupported return type, so a message could be"
+                                + " acknowledged before its work is done; return void, without @Async, and set"
                                 + " concurrency, or return a CompletableFuture, a Mono or a Flux");
         this.source = source;
         this.target = Target.of(bean, method);

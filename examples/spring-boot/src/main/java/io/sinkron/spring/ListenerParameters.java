@@ -111,7 +111,10 @@ final class ListenerParameters {
             try {
                 return conversions.convert(text, from, to);
             } catch (ConversionException wrong) {
-                throw new IllegalArgumentException("the header '" + name + "' is not a " + type.getName(), wrong);
+                throw new IllegalArgumentException(
+                        "the header '" + name + "' is not a " + type.getName()
+                                + ", which the listener's @Header parameter needs",
+                        wrong);
             }
         };
     }

@@ -259,7 +259,11 @@ public final class InMemoryTransport implements Transport {
                     : mine.codec().decode(ByteBuffer.wrap(envelope.encoded()), envelope.version());
             mine.receiver().received(envelope.from(), envelope.incarnation(), message);
         } catch (MalformedMessageException e) {
-            LOG.error("Node {} cannot read a message of node {}", self, envelope.from(), e);
+            LOG.error(
+                    "Internal error in Sinkron: node {} drops an unreadable message of node {}; please report it",
+                    self,
+                    envelope.from(),
+                    e);
             network.countDropped();
         } catch (RuntimeException e) {
             LOG.error(

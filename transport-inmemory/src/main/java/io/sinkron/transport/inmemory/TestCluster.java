@@ -119,7 +119,8 @@ public final class TestCluster implements AutoCloseable {
     public Sinkron addClient(String name) {
         synchronized (this) {
             if (all().contains(name)) {
-                throw new IllegalArgumentException("the name '" + name + "' is taken; there are " + all());
+                throw new IllegalArgumentException(
+                        "the name '" + name + "' is taken; the test cluster's nodes are " + all());
             }
             clients.add(NodeId.of(name).value());
         }

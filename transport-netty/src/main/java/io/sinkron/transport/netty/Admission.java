@@ -145,7 +145,8 @@ final class Admission {
         }
         if (guest.incarnation > hello.incarnation()) {
             String why = "node " + hello.from() + " has restarted as incarnation " + guest.incarnation
-                    + ", so its earlier incarnation " + hello.incarnation() + " is over";
+                    + ", so its earlier incarnation " + hello.incarnation()
+                    + " is over; stop the older process if it still runs";
             return Optional.of(new Verdict(Optional.of(why), null, guest.incarnation, false));
         }
         return Optional.empty();

@@ -130,7 +130,7 @@ final class ClusterIdentity {
                     + ", though both have the same name: check addresses and data directories";
         }
         return "node " + node + " belongs to the cluster " + Long.toHexString(id)
-                + ", and this one has a new data directory and doesn't know its cluster yet. The nodes that it was configured with (--peers) must name one: "
+                + ", and this one has a new data directory and waits for its --peers to agree on a cluster: "
                 + shown();
     }
 

@@ -79,7 +79,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
         // planted: transport-01
         if (length < Frame.MIN_LENGTH || length > limit) {
             throw broken("a frame's length is " + Integer.toUnsignedString(length) + ", but must be between "
-                    + Frame.MIN_LENGTH + " and " + limit);
+                    + Frame.MIN_LENGTH + " and " + limit + "; the other end may not be a Sinkron node");
         }
     }
 
@@ -98,7 +98,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
         crc.reset();
         crc.update(content);
         if ((int) crc.getValue() != header.getInt(Frame.LENGTH_BYTES)) {
-            throw broken("a frame's checksum is wrong");
+            throw broken("a frame's checksum is wrong; if this repeats, check the network for corrupted data");
         }
         Frame frame = new Frame(content);
         header.clear();

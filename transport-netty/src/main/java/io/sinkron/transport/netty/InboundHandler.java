@@ -72,7 +72,10 @@ final class InboundHandler extends SimpleChannelInboundHandler<Frame> {
         long waitedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - acceptedAtNanos);
         timer = ctx.executor()
                 .schedule(
-                        () -> bad(ctx, "no handshake within the time allowed"),
+                        () -> bad(
+                                ctx,
+                                "no handshake within the time allowed;"
+                                        + " the other end is overloaded, or not a Sinkron node"),
                         wiring.options().handshakeTimeoutMillis() - waitedMillis,
                         TimeUnit.MILLISECONDS);
     }
@@ -264,7 +267,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Frame> {
             answeredAtNanos = heardAtNanos;
             ctx.write(Frame.control(ctx.alloc(), Frame.PONG, new byte[0]));
         } else {
-            bad(ctx, "the other end sends heartbeats, but does not read the replies");
+            bad(ctx, "the other end sends heartbeats, but does not read the replies; check its load");
         }
     }
 

@@ -195,7 +195,9 @@ final class Lobby {
         }
 
         private void timeOut() {
-            sockets.badInput(channel.remoteAddress(), "no handshake within the time allowed");
+            sockets.badInput(
+                    channel.remoteAddress(),
+                    "no handshake within the time allowed; the other end is overloaded, or not a Sinkron node");
             channel.close();
         }
 

@@ -181,7 +181,8 @@ final class ReactiveWrites implements ReactiveTransaction.Participant {
     private boolean report(Throwable failure) {
         if (failed.complete(true)) {
             LOG.error(
-                    "Cache '{}' may have outdated values after the end of a reactive transaction: {}",
+                    "Cache '{}' may have outdated values until it is cleared or its missed evictions are"
+                            + " repeated. Evicting at the end of a reactive transaction failed: {}",
                     store.name(),
                     Futures.cause(failure).toString());
         }
