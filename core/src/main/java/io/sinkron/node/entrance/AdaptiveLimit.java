@@ -39,6 +39,10 @@ final class AdaptiveLimit {
     private static final double SLOW_DECAY = 0.98;
 
     private final boolean isOfAcquires;
+
+    /** For how many flights a call must have time: one to spare, and two more for the load after a miss. */
+    private final int flights;
+
     private long periodStartNanos;
     private int served;
     private double latencySumNanos;
@@ -60,6 +64,7 @@ final class AdaptiveLimit {
 
     AdaptiveLimit(CallKind kind, long now) {
         isOfAcquires = kind == CallKind.ACQUIRE;
+        flights = kind == CallKind.READ ? 4 : 2;
         periodStartNanos = now;
         servedNanos = now;
     }
@@ -130,7 +135,7 @@ final class AdaptiveLimit {
     boolean sheds(long timeoutNanos, long leftNanos, long now) {
         double needed = isOfAcquires && timeoutNanos <= hopelessNanos()
                 ? 0.75 * (double) timeoutNanos
-                : Math.min(0.6 * (double) timeoutNanos, 2 * peakFlightNanos + PERIOD_NANOS);
+                : Math.min(0.6 * (double) timeoutNanos, flights * peakFlightNanos + PERIOD_NANOS);
         boolean isShed = exceededNanos > 0 && (double) leftNanos < needed;
         failedNanos = isShed ? now : failedNanos;
         return isShed;

@@ -60,6 +60,13 @@ public enum CallKind {
                 || (call instanceof Call.Replicate && of(call) == EXEMPT);
     }
 
+    /** Whether a call continues a read that has missed. It is exempt, but takes a place among the reads in flight. */
+    static boolean isOfLoad(Call call) {
+        return call instanceof Call.Cache to
+                && (unwrapped(to.request()) instanceof CacheRequest.Claim
+                        || unwrapped(to.request()) instanceof CacheRequest.Fulfil);
+    }
+
     /** Returns the size of the messages or the value that a call carries. */
     public static int payloadBytes(Call call) {
         if (call instanceof Call.Queue to) {

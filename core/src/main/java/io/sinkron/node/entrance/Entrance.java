@@ -96,6 +96,7 @@ public final class Entrance implements Outputs.Progress {
         int waiting;
         int flying;
         long flyingBytes;
+        boolean hasLoads;
 
         Backlog(Subject subject, long now) {
             this.subject = subject;
@@ -166,7 +167,8 @@ public final class Entrance implements Outputs.Progress {
     /** Begins a call, or lets it wait. A call that a member makes for a client has passed that client's entrance. */
     public void enter(Call call) {
         outputs.called();
-        CallKind kind = CallKind.of(call);
+        boolean isOfLoad = CallKind.isOfLoad(call);
+        CallKind kind = isOfLoad ? CallKind.READ : CallKind.of(call);
         if (kind == CallKind.EXEMPT || call.id() < 0) {
             begin.accept(call);
             return;
@@ -186,7 +188,8 @@ public final class Entrance implements Outputs.Progress {
         boolean isFree = lane.waiting.isEmpty() && backlog.ready.isEmpty() && hasRoom(entry) && !hasItsShare(entry);
         entries.put(call.id(), entry);
         backlog.open++;
-        if (isFree) {
+        backlog.hasLoads |= isOfLoad;
+        if (isFree || isOfLoad) {
             fly(entry);
         } else {
             entry.timer = deadlines.schedule(call.deadlineNanos(), entry);
@@ -338,14 +341,26 @@ public final class Entrance implements Outputs.Progress {
             entry.lane.flying--;
             entry.occupy(false);
         }
-        long margin = Math.min(DEADLINE_MARGIN_NANOS, entry.timeoutNanos() / 4);
-        if (isServed) {
-            backlog.limit.served(entry.arrivedNanos, entry.begunNanos, now);
-        } else if (isServing && entry.call.deadlineNanos() - now <= margin) {
-            backlog.limit.timedOut(entry.timeoutNanos(), entry.begunNanos, backlog.open, now);
+        if (!CallKind.isOfLoad(entry.call)) {
+            measure(entry, isServed);
         }
         backlog.open--;
         update(backlog, entry.lane);
+    }
+
+    private void measure(Entry entry, boolean isServed) {
+        Backlog backlog = entry.backlog;
+        long left = entry.call.deadlineNanos() - now;
+        if (isServed) {
+            backlog.limit.served(entry.arrivedNanos, entry.begunNanos, now);
+        }
+        // A load outlives its reader, whose timeout shows only as a miss that leaves no time for the load.
+        boolean isTimeout = isServed
+                ? backlog.hasLoads && left < now - entry.begunNanos
+                : left <= Math.min(DEADLINE_MARGIN_NANOS, entry.timeoutNanos() / 4);
+        if (isServing && isTimeout) {
+            backlog.limit.timedOut(entry.timeoutNanos(), entry.begunNanos, backlog.open, now);
+        }
     }
 
     /**

@@ -131,6 +131,14 @@ class EntranceTest {
     }
 
     @Test
+    void loadsNeverWaitButHoldBackFurtherMisses() {
+        for (int i = 0; i <= MAX_FLYING; i++) {
+            assertTrue(begins(cache(new CacheRequest.Claim(Bytes.utf8("k" + i), 1, 0), 5)));
+        }
+        assertFalse(begins(cache(new CacheRequest.Get(Bytes.utf8("k")), 5)));
+    }
+
+    @Test
     void aCallThatWaitsByDesignFreesItsPlace() {
         run(1, MAX_FLYING + 50, 0);
         outputs.waits(1);
