@@ -60,6 +60,10 @@ class MutationTest {
 
     private static final Pattern ONLY = Pattern.compile(System.getProperty("sinkron.mutants.only", ""));
     private static final int SAMPLE = Integer.getInteger("sinkron.mutants", 200);
+
+    /** Draws the sample that must reach the floor, so that the same code is always judged by the same mutants. */
+    private static final long JUDGED_SEED = 0;
+
     private static final int FLOOR_PERCENT = 80;
     private static final int JVMS = 2;
 
@@ -91,7 +95,11 @@ class MutationTest {
     @Test
     void theTestsKillMostMutants() throws Exception {
         Mutants mutants = new Mutants(HuntProcess.project().resolve(MODULE + "/target/classes"), MUTATED);
-        List<MutationDetails> sample = mutants.sample(ONLY, SAMPLE, Effort.firstSeed());
+        List<MutationDetails> judged = mutants.sample(ONLY, SAMPLE, JUDGED_SEED);
+        List<MutationDetails> sample = Stream.concat(
+                        judged.stream(), mutants.sample(ONLY, SAMPLE / 4, Effort.firstSeed()).stream())
+                .distinct()
+                .toList();
         Path probes = Files.createTempDirectory(Files.createDirectories(directory), "probes");
         mutants.writeProbes(sample, probes);
         MutantRunner.prepare(directory, probes);
@@ -114,11 +122,17 @@ class MutationTest {
         });
         Path report = Files.write(
                 directory.resolve("mutants.txt"), lines.stream().sorted().toList());
-        long killed = lines.stream().filter(line -> line.startsWith("killed")).count();
-        String share = "%d of %d mutants killed, drawn from %d with -Dsinkron.first.seed=%d; see %s"
-                .formatted(killed, sample.size(), mutants.count(), Effort.firstSeed(), report);
-        System.out.println(share);
-        assertTrue(killed * 100 >= (long) FLOOR_PERCENT * sample.size(), share);
+        long killed = killed(lines.subList(0, judged.size()));
+        String share = "%d of %d mutants killed, drawn from %d; see %s"
+                .formatted(killed, judged.size(), mutants.count(), report);
+        System.out.printf(
+                "%s%n%d of %d further mutants killed, drawn with -Dsinkron.first.seed=%d%n",
+                share, killed(lines) - killed, lines.size() - judged.size(), Effort.firstSeed());
+        assertTrue(killed * 100 >= (long) FLOOR_PERCENT * judged.size(), share);
+    }
+
+    private static long killed(List<String> lines) {
+        return lines.stream().filter(line -> line.startsWith("killed")).count();
     }
 
     /** Runs each test method on the unmutated code, and returns those that pass within the bounds. */
