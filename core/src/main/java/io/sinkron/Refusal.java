@@ -63,7 +63,12 @@ public interface Refusal extends Answer {
                             "a member joined or left during the call, or the consumer's session ended; retry it";
                         case "the cache's memory has moved, or is about to" ->
                             "the caches are being moved to another store";
-                        default -> reason;
+                        case "the cache is full, and none of its entries can be evicted yet" ->
+                            reason + ", because they are in use or not saved; retry, or raise cacheCapacity";
+                        default ->
+                            reason.endsWith(" is being changed already")
+                                    ? reason + "; wait until that move to another store has finished"
+                                    : reason;
                     };
         }
 

@@ -181,7 +181,7 @@ public final class StatusFindings {
         if (use.isFull()) {
             findings.add(
                     FindingCode.STATE_FULL.finding("new messages and cache writes that need more space are refused,"
-                            + " because the replicated state has reached its" + " budget, " + sizes(use)));
+                            + " because the replicated state has reached its budget, " + sizes(use)));
         }
         if (use.percent() >= FILLING_PERCENT) {
             findings.add(FindingCode.STATE_FILLING.finding(

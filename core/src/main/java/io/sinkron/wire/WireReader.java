@@ -219,7 +219,7 @@ public final class WireReader {
 
     /** Returns the exception for a problem at this position. */
     public MalformedMessageException malformed(String what) {
-        return new MalformedMessageException("cannot decode the data at byte " + in.position() + ": " + what);
+        return new MalformedMessageException("at byte " + in.position() + " of data that cannot be decoded: " + what);
     }
 
     private void need(int bytes) throws MalformedMessageException {

@@ -59,8 +59,8 @@ final class UseCounters {
         long count = undecodable.incrementAndGet();
         if (Long.bitCount(count) == 1) {
             LOG.warn(
-                    "An entry of the cache '{}' cannot be decoded and is reloaded ({} so far). Give a codec"
-                            + " a new id when its format changes",
+                    "An entry of the cache '{}' cannot be decoded and is reloaded ({} so far). If the format"
+                            + " of the values has changed, give their codec a new id",
                     cache,
                     count,
                     failure);

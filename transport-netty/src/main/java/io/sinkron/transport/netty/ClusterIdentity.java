@@ -114,7 +114,7 @@ final class ClusterIdentity {
                 || isJoining && !hasAnswer && named.keySet().containsAll(configured);
         // planted: transport-04
         if (id != 0 && expected == 0 && hasNobodyToAsk) {
-            join(id, "node " + node + " of that cluster was the first to contact it");
+            join(id, "node " + node + " was the first to contact it, and belongs to that cluster");
         }
         if (id == 0 || id == expected) {
             return Answer.FITS;

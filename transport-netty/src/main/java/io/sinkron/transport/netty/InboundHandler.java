@@ -230,7 +230,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Frame> {
             return;
         }
         if (peer.clusterId() != 0 || hello.clusterId() == 0 || !hello.equals(peer.in(hello.clusterId()))) {
-            bad(ctx, "protocol error: a second handshake contradicts the first");
+            bad(ctx, "the other node changed its name or cluster on an open connection, which is a protocol error");
         } else if (wiring.identity().judge(hello.from(), hello.clusterId()) == ClusterIdentity.Answer.FOREIGN) {
             refuse(ctx, wiring.identity().refusal(hello.from(), hello.clusterId()));
         } else {

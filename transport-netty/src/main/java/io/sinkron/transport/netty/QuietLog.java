@@ -21,6 +21,7 @@ final class QuietLog {
     private static final Logger LOG = LoggerFactory.getLogger("io.sinkron.transport.netty");
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final int MAX_QUOTED = 200;
+    private static final int MAX_WARNING = 500;
 
     private final Map<Subject, Last> last = new EnumMap<>(Subject.class);
     private final String self;
@@ -52,7 +53,7 @@ final class QuietLog {
             last.put(subject, new Last(now));
         }
         String more = leftOut == 0 ? "" : " (and " + leftOut + " more of this kind since the last one logged)";
-        LOG.warn("Node {}: {}{}", self, quote(text), more);
+        LOG.warn("Node {}: {}{}", self, quote(text, MAX_WARNING), more);
     }
 
     void error(String text, Throwable cause) {
@@ -76,12 +77,16 @@ final class QuietLog {
 
     /** Without control characters, and not longer than a line. */
     static String quote(String text) {
+        return quote(text, MAX_QUOTED);
+    }
+
+    private static String quote(String text, int maxLength) {
         StringBuilder out = new StringBuilder();
-        for (int i = 0; i < Math.min(text.length(), MAX_QUOTED); i++) {
+        for (int i = 0; i < Math.min(text.length(), maxLength); i++) {
             char c = text.charAt(i);
             out.append(isHarmless(c) ? c : '?');
         }
-        return text.length() > MAX_QUOTED ? out.append('…').toString() : out.toString();
+        return text.length() > maxLength ? out.append('…').toString() : out.toString();
     }
 
     private static boolean isHarmless(char c) {
