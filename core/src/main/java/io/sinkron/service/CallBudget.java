@@ -12,6 +12,7 @@ import org.jspecify.annotations.NullMarked;
  * Thread-safe.
  */
 @NullMarked
+@SuppressWarnings("EnumOrdinal") // The ordinals only index a private array.
 final class CallBudget {
     /** What a call's futures, timers and table entries occupy. */
     static final int CALL_BYTES = 2_048;

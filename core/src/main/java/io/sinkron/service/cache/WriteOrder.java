@@ -21,6 +21,7 @@ final class WriteOrder {
     private final Map<Bytes, CompletableFuture<?>> last = new ConcurrentHashMap<>();
 
     /** Begins a write once it has its generation, and the key's earlier writes have begun. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The nested futures are flattened before they are returned.
     <T> CompletableFuture<T> begin(
             Operation<?> call,
             Bytes key,
