@@ -20,6 +20,9 @@ final class CallBudget {
     /** A service may always use one part in this many, so that a flood of another one doesn't keep it out. */
     private static final int RESERVED_PART = 16;
 
+    /** The most open calls in any heap. Each that times out costs the node's thread its exceptions. */
+    private static final int MAX_CALLS = 170_000;
+
     private final AtomicLongArray used = new AtomicLongArray(ServiceKind.values().length);
     private final long maxBytes;
 
@@ -32,12 +35,16 @@ final class CallBudget {
         if (used.get(service.ordinal()) >= maxBytes / RESERVED_PART && total() >= maxBytes) {
             return Optional.of(new Refusal.Overloaded("bytes of open calls", maxBytes));
         }
-        used.addAndGet(service.ordinal(), bytes);
+        used.addAndGet(service.ordinal(), cost(bytes));
         return Optional.empty();
     }
 
     void giveBack(ServiceKind service, long bytes) {
-        used.addAndGet(service.ordinal(), -bytes);
+        used.addAndGet(service.ordinal(), -cost(bytes));
+    }
+
+    private long cost(long bytes) {
+        return bytes == 0 ? 0 : Math.max(bytes, maxBytes / MAX_CALLS);
     }
 
     private long total() {

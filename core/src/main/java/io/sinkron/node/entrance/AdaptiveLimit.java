@@ -83,11 +83,13 @@ final class AdaptiveLimit {
     /**
      * Counts a call that has timed out. The backlog is to blame if the answered calls are late too; otherwise a part of
      * the cluster is down. A long silence counts as well, because every answer may be coming just too late.
+     *
+     * @param isCrowded whether so many calls wait that they are a burden, whatever holds them up
      */
-    void timedOut(long timeoutNanos, long begunNanos, int open, long now) {
+    void timedOut(long timeoutNanos, long begunNanos, int open, boolean isCrowded, long now) {
         ended(begunNanos, now);
         boolean isSilent = now - servedNanos > 2 * HORIZON_NANOS;
-        if (open >= MIN_BACKLOG && (isSilent || latencyNanos > horizon(timeoutNanos) / 4)) {
+        if (open >= MIN_BACKLOG && (isSilent || isCrowded || latencyNanos > horizon(timeoutNanos) / 4)) {
             exceededNanos = Math.max(exceededNanos, timeoutNanos);
             failedNanos = now;
         }

@@ -285,7 +285,7 @@ public final class Entrance implements Outputs.Progress {
     }
 
     private void publish(Backlog backlog) {
-        boolean isCrowded = isServing && backlog.waiting >= CROWD && backlog.limit.hopelessNanos() > 0;
+        boolean isCrowded = backlog.waiting >= CROWD && backlog.limit.hopelessNanos() > 0;
         if (isCrowded) {
             backlog.limit.prolong(now);
         }
@@ -358,8 +358,10 @@ public final class Entrance implements Outputs.Progress {
         boolean isTimeout = isServed
                 ? backlog.hasLoads && left < now - entry.begunNanos
                 : left <= Math.min(DEADLINE_MARGIN_NANOS, entry.timeoutNanos() / 4);
-        if (isServing && isTimeout) {
-            backlog.limit.timedOut(entry.timeoutNanos(), entry.begunNanos, backlog.open, now);
+        // A crowd of waiting calls may be the very reason why the node has lost its lease.
+        boolean isCrowded = backlog.waiting >= CROWD;
+        if (isTimeout && (isServing || isCrowded)) {
+            backlog.limit.timedOut(entry.timeoutNanos(), entry.begunNanos, backlog.open, isCrowded, now);
         }
     }
 

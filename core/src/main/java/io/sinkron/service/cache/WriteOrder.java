@@ -27,7 +27,9 @@ final class WriteOrder {
             Bytes key,
             CompletableFuture<Long> generation,
             Function<Long, CompletableFuture<T>> write) {
-        if (generation.isDone() && (last.isEmpty() || !last.containsKey(key))) {
+        // A refused write must fail on its caller's thread, or a flood would leave that work to the node's.
+        boolean isNext = generation.isDone() && (last.isEmpty() || !last.containsKey(key));
+        if (isNext || generation.isCompletedExceptionally()) {
             return generation.thenCompose(write);
         }
         // The chain has only dependent stages. CompletableFuture completes those in a loop, however many there are.
