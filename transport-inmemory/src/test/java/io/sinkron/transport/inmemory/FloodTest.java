@@ -50,9 +50,11 @@ class FloodTest {
             in.configure(QueueSettings.defaults().visibilityTimeout(LONG.multipliedBy(5)));
             in.sendAll(Collections.nCopies(SECONDS, Message.of("work")));
             List<Delivery<String>> deliveries = in.receive(SECONDS, LONG);
+            // The test cluster's own sessions last 2 s, which the collections of this shared heap can use up.
+            var session = client.locks().openSession(Duration.ofSeconds(SECONDS), "flood");
             List<LockHandle> locks = new ArrayList<>();
             for (int i = 0; i <= SECONDS; i++) {
-                locks.add(client.locks().lock("l" + i, LONG));
+                locks.add(session.lock("l" + i, LONG));
             }
 
             AtomicBoolean isOver = new AtomicBoolean();
