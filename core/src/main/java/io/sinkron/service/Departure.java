@@ -74,7 +74,10 @@ public final class Departure {
             RuntimeException cause = failure;
             throw new IndeterminateException(new Refusal.OutcomeUnknown("Node " + cluster.self()
                     + " has given up its vote and has stopped, but may still be listed as a learner: remove it at"
-                    + " another member. " + (cause == null ? "It was closed meanwhile" : cause.getMessage())));
+                    + " another member. "
+                    + (cause == null
+                            ? "It was closed meanwhile"
+                            : "The call to remove it failed: " + cause.getMessage())));
         }
     }
 

@@ -80,4 +80,19 @@ class MailboxTest {
         }
         assertEquals(expected, seen);
     }
+
+    @Test
+    void aCallerThatKeepsPaceWithTheLoopCannotProlongATurn() {
+        long[] millis = {0};
+        Mailbox mailbox = new Mailbox(Integer.MAX_VALUE, () -> millis[0] * 1_000_000);
+        Mailbox.Task[] call = new Mailbox.Task[1];
+        call[0] = (node, now) -> {
+            millis[0]++;
+            mailbox.putDeferrable(call[0]);
+        };
+        mailbox.putDeferrable(call[0]);
+        mailbox.deliver(null, 4_096);
+        assertTrue(millis[0] < 2 * Mailbox.CROWD, millis[0] + " calls in one turn");
+        assertTrue(mailbox.hasInputs());
+    }
 }

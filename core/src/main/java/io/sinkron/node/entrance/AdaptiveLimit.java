@@ -7,7 +7,7 @@ import org.jspecify.annotations.NullMarked;
  *
  * <ol>
  * <li><b>Unlimited</b>, while answers are prompt or the open calls can be served well within a timeout. A stall brings
- *     no answers, and so changes nothing.
+ *     no answers, and so changes nothing. Only a sudden burst of cache writes starts slowly.
  * <li><b>Limited</b> to enough calls to keep the cluster busy. The others wait here instead of in the cluster, and
  *     finish no later for it. None is refused, because the cluster may yet catch up.
  * <li><b>Shedding</b>, once the backlog has made a call time out. A call that has too little time left when its turn
@@ -38,9 +38,14 @@ final class AdaptiveLimit {
 
     private static final double SLOW_DECAY = 0.98;
 
-    private final boolean isOfAcquires;
+    /** The cache writes that may be in flight before any is answered. One more may follow each millisecond. */
+    private static final int FIRST_WRITES = 256;
 
-    /** For how many flights a call must have time: one to spare, and two more for the load after a miss. */
+    private final boolean isOfAcquires;
+    private final boolean isOfWrites;
+    private final long createdNanos;
+
+    /** For how many flights a call must have time: one to spare, and two for a load or write that follows. */
     private final int flights;
 
     private long periodStartNanos;
@@ -64,7 +69,9 @@ final class AdaptiveLimit {
 
     AdaptiveLimit(CallKind kind, long now) {
         isOfAcquires = kind == CallKind.ACQUIRE;
-        flights = kind == CallKind.READ ? 4 : 2;
+        isOfWrites = kind == CallKind.WRITE;
+        createdNanos = now;
+        flights = kind == CallKind.READ || kind == CallKind.LOOKUP ? 4 : 2;
         periodStartNanos = now;
         servedNanos = now;
     }
@@ -118,7 +125,7 @@ final class AdaptiveLimit {
      *
      * @param open the calls that wait or are in flight
      */
-    int calls(long timeoutNanos, int open, boolean hasWaiting) {
+    int calls(long timeoutNanos, int open, boolean hasWaiting, long now) {
         double busy = PERIODS_IN_FLIGHT * peakServed;
         if (exceededNanos > 0) {
             double inTime = recentServed / Math.max(1, recentNanos) * horizon(timeoutNanos) / 3;
@@ -127,7 +134,11 @@ final class AdaptiveLimit {
         boolean isLate = latencyNanos > (hasWaiting ? 0 : PERIOD_NANOS);
         boolean isBacklog = open >= MIN_BACKLOG && open > peakPerNano * HORIZON_NANOS / 2;
         // Nothing else paces acquires on their way to the log, so the rest of a backlog must not leave all at once.
-        return isLate && (isBacklog || (hasWaiting && isOfAcquires)) ? HEADROOM + (int) busy : Integer.MAX_VALUE;
+        if (isLate && (isBacklog || (hasWaiting && isOfAcquires))) {
+            return HEADROOM + (int) busy;
+        }
+        // Writes start slowly, because each causes several messages, behind which the members' leases would wait.
+        return isOfWrites ? (int) (busy + FIRST_WRITES + (double) (now - createdNanos) / 1e6) : Integer.MAX_VALUE;
     }
 
     /**

@@ -36,12 +36,12 @@ public final class Entrance implements Outputs.Progress {
     private static final long MAX_FLYING_BYTES = 16 << 20;
 
     /** The most waiting calls that one turn begins, and the most refusals that it reports, so that it stays short. */
-    private static final int TURN_CALLS = 256;
+    private static final int TURN_CALLS = 128;
 
     private static final int TURN_REFUSALS = 64;
 
     /** The most waiting calls that one turn looks at. */
-    private static final int TURN_STEPS = 8_192;
+    private static final int TURN_STEPS = 2_048;
 
     /** A backlog that sheds calls takes no new ones while so many wait. */
     private static final int CROWD = 4_096;
@@ -226,7 +226,7 @@ public final class Entrance implements Outputs.Progress {
         Backlog backlog = entry.backlog;
         return Math.min(
                 backlog.subject.kind == CallKind.LOOKUP ? MAX_FLYING_LOOKUPS : maxFlying,
-                backlog.limit.calls(entry.timeoutNanos(), backlog.open, backlog.waiting > 0));
+                backlog.limit.calls(entry.timeoutNanos(), backlog.open, backlog.waiting > 0, now));
     }
 
     private boolean hasRoom(Entry entry) {

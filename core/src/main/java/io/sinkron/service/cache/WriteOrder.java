@@ -8,8 +8,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Begins the writes of one key in the order of their calls. Each write first needs the cache's generation, and a later
@@ -17,8 +19,19 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class WriteOrder {
-    /** For each key with waiting writes, a stage that completes when the last of them has begun or failed. */
-    private final Map<Bytes, CompletableFuture<?>> last = new ConcurrentHashMap<>();
+    /** Threads with equal timeouts arrive slightly out of the order of their deadlines. */
+    private static final long TOLERANCE_NANOS = 10_000_000;
+
+    /** For each key with waiting writes, the last of them. */
+    private final Map<Bytes, Waiting> last = new ConcurrentHashMap<>();
+
+    /**
+     * A waiting write.
+     *
+     * @param begun completes when it has begun or failed
+     * @param untilNanos the latest deadline of this write and those before it
+     */
+    private record Waiting(CompletableFuture<?> begun, long untilNanos) {}
 
     /** Begins a write once it has its generation, and the key's earlier writes have begun. */
     @SuppressWarnings("FutureReturnValueIgnored") // The nested futures are flattened before they are returned.
@@ -40,13 +53,24 @@ final class WriteOrder {
                     hasBegun.set(true);
                     return write.apply(present);
                 });
-        CompletableFuture<?> earlier = last.put(key, begun);
-        var unused = begun.whenComplete((sent, failure) -> last.remove(key, begun));
+        AtomicReference<@Nullable Waiting> replaced = new AtomicReference<>();
+        long deadline = call.deadlineNanos();
+        Waiting mine = last.compute(key, (same, before) -> {
+            replaced.set(before);
+            return new Waiting(
+                    begun, before != null && before.untilNanos - deadline > 0 ? before.untilNanos : deadline);
+        });
+        var unused = begun.whenComplete((sent, failure) -> last.remove(key, mine));
+        Waiting earlier = replaced.get();
         if (earlier == null) {
             turn.complete(generation);
             return begun.thenCompose(Function.identity());
         }
-        turn.complete(earlier.handle((sent, failure) -> generation).thenCompose(Function.identity()));
+        turn.complete(earlier.begun.handle((sent, failure) -> generation).thenCompose(Function.identity()));
+        // The timer's thread also sends the keepalives, so a flood must not give it a timeout for every write.
+        if (earlier.untilNanos - deadline <= TOLERANCE_NANOS) {
+            return begun.thenCompose(Function.identity());
+        }
         return call.inTime(
                         begun,
                         () -> hasBegun.get()

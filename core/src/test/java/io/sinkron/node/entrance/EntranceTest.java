@@ -72,6 +72,16 @@ class EntranceTest {
     }
 
     @Test
+    void aBurstOfWritesStartsSlowlyAndSpeedsUpWithTheAnswers() {
+        for (int i = 0; i < 3_000; i++) {
+            entrance.enter(put("k" + i, 5));
+        }
+        assertEquals(256, begun.size());
+        run(1, 0, 5_000);
+        assertEquals(3_000, count(CacheAnswer.Awaited.class));
+    }
+
+    @Test
     void aSlowSpellRefusesNothing() {
         run(4, 500, 50);
         run(2, 500, 5_000);
@@ -97,9 +107,9 @@ class EntranceTest {
 
     @Test
     void aCrowdedBacklogTurnsAwayOnlyItsOwnImpatientCalls() {
-        run(5, 3_000, 100);
+        run(5, 5_000, 100);
         assertEquals(Optional.empty(), entrance.refusal(put("k", 5), now));
-        run(1, 3_000, 100);
+        run(1, 5_000, 100);
         assertTrue(entrance.refusal(put("k", 5), now).isPresent());
         assertEquals(Optional.empty(), entrance.refusal(put("k", 60), now));
         assertEquals(Optional.empty(), entrance.refusal(cache(new CacheRequest.Get(Bytes.utf8("k")), 5), now));

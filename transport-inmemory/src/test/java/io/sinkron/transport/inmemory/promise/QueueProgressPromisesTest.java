@@ -276,7 +276,8 @@ class QueueProgressPromisesTest {
         assertFalse(refusalOf(jobs -> jobs.sendLatest("key", "x".repeat(1_000), SECOND))
                 .isRetryable());
         assertEquals(
-                "These messages alone exceed the queue's maxLength of 1: send fewer or smaller messages per call, or raise the bound",
+                "These messages alone exceed the queue's maxLength of 1: send fewer or smaller messages per call, or raise the bound"
+                        + ". The send to queue 'jobs' had no effect",
                 refusalOf(jobs -> jobs.sendAll(List.of(Message.of("a"), Message.of("b"))))
                         .getMessage());
     }

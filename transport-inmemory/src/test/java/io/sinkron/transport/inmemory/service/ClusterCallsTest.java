@@ -133,7 +133,7 @@ class ClusterCallsTest {
         departure.remove(ofSeconds(1));
         assertTrue(assertThrows(IndeterminateException.class, departure::checkLeft)
                 .getMessage()
-                .endsWith("by the test"));
+                .endsWith("by the test. The call had no effect"));
         node.answer(Reconfigure.class, new ClusterAnswer.MembersChanged(1));
         departure.remove(ofSeconds(1));
         departure.checkLeft();
