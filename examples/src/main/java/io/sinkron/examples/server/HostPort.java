@@ -16,7 +16,8 @@ public record HostPort(String host, int port) {
     public HostPort {
         Objects.requireNonNull(host, "host");
         if (host.isBlank() || port < 0 || port > MAX_PORT) {
-            throw new IllegalArgumentException("'" + host + ":" + port + "' is not of the form HOST:PORT");
+            throw new IllegalArgumentException(
+                    "'" + host + ":" + port + "' is not of the form HOST:PORT, with a port between 0 and " + MAX_PORT);
         }
     }
 
