@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Bounds the heap that a node's open calls occupy, and with it their number. It is checked before a call reaches the
+ * Bounds the heap that a node's open calls occupy, and their number. It is checked before a call reaches the
  * node, so a thread that calls in a loop pays for its own refusals. Each concurrent caller may exceed it by one call.
  * Thread-safe.
  */
@@ -20,10 +20,14 @@ final class CallBudget {
     /** A service may always use one part in this many, so that a flood of another one doesn't keep it out. */
     private static final int RESERVED_PART = 16;
 
-    /** The most open calls in any heap. Each that times out costs the node's thread its exceptions. */
-    private static final int MAX_CALLS = 170_000;
+    /**
+     * The most open calls of one service, because each that times out costs the node's thread its exceptions. It exceeds
+     * what the mailbox and any service's own limit hold together.
+     */
+    static final int MAX_CALLS = 170_000;
 
     private final AtomicLongArray used = new AtomicLongArray(ServiceKind.values().length);
+    private final AtomicLongArray calls = new AtomicLongArray(used.length());
     private final long maxBytes;
 
     CallBudget(long maxBytes) {
@@ -35,16 +39,19 @@ final class CallBudget {
         if (used.get(service.ordinal()) >= maxBytes / RESERVED_PART && total() >= maxBytes) {
             return Optional.of(new Refusal.Overloaded("bytes of open calls", maxBytes));
         }
-        used.addAndGet(service.ordinal(), cost(bytes));
+        if (calls.get(service.ordinal()) >= MAX_CALLS) {
+            return Optional.of(new Refusal.Overloaded("open calls", MAX_CALLS));
+        }
+        calls.incrementAndGet(service.ordinal());
+        used.addAndGet(service.ordinal(), bytes);
         return Optional.empty();
     }
 
     void giveBack(ServiceKind service, long bytes) {
-        used.addAndGet(service.ordinal(), -cost(bytes));
-    }
-
-    private long cost(long bytes) {
-        return bytes == 0 ? 0 : Math.max(bytes, maxBytes / MAX_CALLS);
+        if (bytes > 0) {
+            calls.decrementAndGet(service.ordinal());
+            used.addAndGet(service.ordinal(), -bytes);
+        }
     }
 
     private long total() {

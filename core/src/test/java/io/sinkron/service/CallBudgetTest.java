@@ -10,6 +10,21 @@ import org.junit.jupiter.api.Test;
 
 class CallBudgetTest {
     @Test
+    void eachServiceHasItsOwnNumberOfCalls() {
+        CallBudget budget = new CallBudget(8L << 30);
+        for (ServiceKind service : ServiceKind.values()) {
+            for (int i = 0; i < CallBudget.MAX_CALLS; i++) {
+                assertEquals(Optional.empty(), budget.take(service, CallBudget.CALL_BYTES));
+            }
+            budget.giveBack(service, 0);
+            assertEquals(
+                    Optional.of(new Refusal.Overloaded("open calls", CallBudget.MAX_CALLS)), budget.take(service, 1));
+            budget.giveBack(service, CallBudget.CALL_BYTES);
+            assertEquals(Optional.empty(), budget.take(service, 1));
+        }
+    }
+
+    @Test
     void aServiceThatHasUsedTheBudgetLeavesAPartToTheOthers() {
         CallBudget budget = new CallBudget(1_600);
         assertEquals(Optional.empty(), budget.take(ServiceKind.QUEUES, 1_600));
