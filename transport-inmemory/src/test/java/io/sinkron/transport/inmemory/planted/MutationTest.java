@@ -48,6 +48,7 @@ class MutationTest {
             "io.sinkron.service.*",
             "io.sinkron.runtime.*",
             "io.sinkron.node.client.*",
+            "io.sinkron.node.entrance.*",
             "io.sinkron.node.relay.*",
             "io.sinkron.node.health.*",
             "io.sinkron.node.group.*",
