@@ -184,14 +184,18 @@ final class Line extends Link<Line> {
         final PendingCall.Queue awaiting = new PendingCall.Queue();
         /** The number of the outstanding request to the home, 0 for none. */
         long request;
+        /** The place of that request among those to its home; null until one is sent. */
+        AnswerOrder.Place requestPlace;
         /** The value that a write-back in flight carries, null for none. */
         MemoryValue writingBack;
-        /** The place of that write-back in a backlog, null without a backlog. */
-        WriteBackOrder.Place place;
+        /** The place of that write-back among those to its home. */
+        AnswerOrder.Place place;
         /** The line's part of the unsaved bytes, null before its first write. */
         Charge charge;
         /** The value that a backup in flight carries, null for none. */
         MemoryValue backingUp;
+        /** The place of that backup among those to its holder. */
+        AnswerOrder.Place backupPlace;
         /** The node that holds the newest acknowledged backup, or will hold the one in flight; null for none. */
         NodeId holder;
         /** The incarnation of the holder. */

@@ -28,6 +28,7 @@ final class LineRequests {
     /** The lines with outstanding work. */
     private final Set<Line> busy = new LinkedHashSet<>();
 
+    private final AnswerOrder order = new AnswerOrder();
     private long nextRequest = 1;
 
     /** @param settled takes each line after an event */
@@ -113,6 +114,7 @@ final class LineRequests {
     /** Sends the request for the line's state, with a new number. */
     void ask(Line line, Work work) {
         work.request = nextRequest++;
+        work.requestPlace = null;
         sendRequest(line, work);
     }
 
@@ -121,6 +123,11 @@ final class LineRequests {
             return;
         }
         NodeId home = context.placement.home(line.key);
+        if (work.requestPlace == null) {
+            work.requestPlace = order.sent(home, context.now);
+        } else if (!work.requestPlace.repeats(busy.size() > AnswerOrder.FEW_LINES, context.now)) {
+            return;
+        }
         long epoch = context.epoch();
         switch (line.state) {
             case IS_D -> context.outbox.send(home, new BusRd(epoch, line.key, work.request));
@@ -142,11 +149,14 @@ final class LineRequests {
 
     /** Takes a new view, with this node a member throughout. */
     void viewInstalled() {
-        dirty.order.clear();
+        dirty.writeBacks.clear();
+        dirty.backups.clear();
+        order.clear();
         for (Line line : new ArrayList<>(busy)) {
             Work work = line.work();
             if (line.state.isRequesting()) {
                 work.request = nextRequest++;
+                work.requestPlace = null;
             }
             if (line.state.isDirty()) {
                 dirty.viewInstalled(line);

@@ -18,7 +18,9 @@ import io.sinkron.spi.Message;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import io.sinkron.transport.inmemory.sim.world.WorldObserver;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -33,7 +35,7 @@ class UnsavedWritesTest implements WorldObserver {
 
     private SimulatedNodes three;
     private CacheImport writes;
-    private long writeBacks;
+    private final Map<Class<?>, Integer> sent = new HashMap<>();
 
     private void start(Memory memory) {
         three = new SimulatedNodes(memory, options -> CacheImport.withHeap(options, 32), this);
@@ -49,7 +51,7 @@ class UnsavedWritesTest implements WorldObserver {
 
     @Override
     public void sent(NodeId from, NodeId to, Message message) {
-        writeBacks += message instanceof CacheMessage.WriteBack ? 1 : 0;
+        sent.merge(message.getClass(), 1, Integer::sum);
     }
 
     private long stateBytes() {
@@ -85,7 +87,26 @@ class UnsavedWritesTest implements WorldObserver {
         });
         three.pass(ofSeconds(5));
         assertEquals(List.of(), writes.failures);
-        assertTrue(writeBacks <= 200, writeBacks + " write-backs");
+        assertTrue(sent.get(CacheMessage.WriteBack.class) <= 200, sent.toString());
+    }
+
+    @Test
+    void smallWritesThatWaitForABusyLinkAreRarelyRepeated() {
+        start(Memory.REPLICATED);
+        three.machines().forEach(member -> member.rate(1));
+        int keys = 400;
+        three.call(
+                        0,
+                        () -> IntStream.range(0, keys)
+                                .mapToObj(i -> put(i + "k".repeat(100), 100, CacheImport.PATIENT))
+                                .toList())
+                .forEach(three::await);
+        three.pass(ofSeconds(5));
+
+        assertTrue(sent.get(CacheMessage.BusRdX.class) < keys, sent.toString());
+        assertTrue(sent.get(CacheMessage.Grant.class) < 1.5 * keys, sent.toString());
+        assertTrue(sent.get(CacheMessage.Backup.class) < 1.5 * keys, sent.toString());
+        assertTrue(sent.get(CacheMessage.WriteBack.class) < keys, sent.toString());
     }
 
     @Test

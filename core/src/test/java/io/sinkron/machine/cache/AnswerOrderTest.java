@@ -1,0 +1,46 @@
+package io.sinkron.machine.cache;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.NodeId;
+import io.sinkron.machine.cache.AnswerOrder.Place;
+import org.junit.jupiter.api.Test;
+
+class AnswerOrderTest {
+    private static final NodeId PEER = NodeId.of("n2");
+
+    private final AnswerOrder order = new AnswerOrder();
+
+    /** The clock overflows during each test. */
+    private static long at(long millis) {
+        return Long.MAX_VALUE + (millis - 150) * 1_000_000;
+    }
+
+    @Test
+    void withoutABacklogEveryMessageIsRepeated() {
+        assertTrue(order.sent(PEER, at(0)).repeats(false, at(200)));
+    }
+
+    @Test
+    void aMessageIsRepeatedOnceWhenItsPeerAnswersALaterOne() {
+        Place lost = order.sent(PEER, at(0));
+        order.sent(NodeId.of("n3"), at(100)).answered(at(110));
+        assertFalse(lost.repeats(true, at(200)));
+
+        order.sent(PEER, at(300)).answered(at(310));
+
+        assertTrue(lost.repeats(true, at(400)));
+        assertFalse(lost.repeats(true, at(600)));
+    }
+
+    @Test
+    void aMessageWaitsBehindEarlierOnesUntilTheirAnswersStop() {
+        Place earlier = order.sent(PEER, at(0));
+        Place later = order.sent(PEER, at(100));
+        earlier.answered(at(700));
+
+        assertFalse(later.repeats(true, at(2_000)));
+        assertTrue(later.repeats(true, at(2_200)));
+    }
+}
