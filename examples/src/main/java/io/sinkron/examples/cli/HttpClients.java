@@ -14,6 +14,9 @@ import org.jspecify.annotations.NullMarked;
 public final class HttpClients {
     private static final Duration CONNECT = Duration.ofSeconds(5);
 
+    /** From this version on, a client inspects its TLS context even for plain HTTP. */
+    private static final int JAVA_WITH_QUIC = 26;
+
     /** Java 17 can't close a client, but the client's threads inherit the group of the thread that builds it. */
     private static final ThreadGroup THREADS = new ThreadGroup("sinkron-http-clients");
 
@@ -23,7 +26,7 @@ public final class HttpClients {
     static HttpClient create(List<String> urls, Optional<SSLContext> tls) {
         HttpClient.Builder builder =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT);
-        if (urls.stream().allMatch(url -> url.startsWith("http://"))) {
+        if (Runtime.version().feature() < JAVA_WITH_QUIC && urls.stream().allMatch(url -> url.startsWith("http://"))) {
             // The default context would load all of TLS. This one is never used, as the client follows no redirects.
             builder.sslContext(new SSLContext(null, null, "none") {}).sslParameters(new SSLParameters());
         } else {
