@@ -294,6 +294,41 @@ class RepeatedHitsTest {
         }
     }
 
+    @SuppressWarnings("ImmutableEnumChecker")
+    enum Settings {
+        INSTANCE;
+
+        String text = "";
+    }
+
+    static class BySingleton extends Plain {
+        public void setText(String text) {
+            this.text = text + Settings.INSTANCE.text;
+        }
+    }
+
+    static class ByProperty extends Plain {
+        public void setText(String text) {
+            this.text = Boolean.getBoolean("sinkron.test.hits") ? "true" : text;
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void aSetterThatReadsGlobalStateRunsForEachHit(int jackson) {
+        try {
+            Supplier<Plain> bySingleton = hot(codecs(jackson)::json, new BySingleton());
+            Settings.INSTANCE.text = "changed";
+            String first = bySingleton.get().text;
+            Supplier<Plain> byProperty = hot(codecs(jackson)::json, new ByProperty());
+            System.setProperty("sinkron.test.hits", "true");
+            assertEquals(List.of("changed", "true"), List.of(first, byProperty.get().text));
+        } finally {
+            Settings.INSTANCE.text = "";
+            System.clearProperty("sinkron.test.hits");
+        }
+    }
+
     static class Hooked extends Plain {
         public void setText(String text) {
             this.text = shown(text);

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
+import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.HashSet;
 import java.util.List;
@@ -42,7 +43,8 @@ final class PureCode {
 
     /** Their methods that have other inputs, or whose result a copy can't match: a view, or a map in access order. */
     private static final Pattern IMPURE_METHODS = Pattern.compile(
-            "\\.(now|random|shuffle|system|[gs]etDefault|hash|asList)|/(Clock|InstantSource)\\.|<init>\\(IFZ\\)");
+            "\\.(now|random|shuffle|system|[gs]etDefault|get(Boolean|Integer|Long)\\(Ljava/lang/String|hash|asList)"
+                    + "|/(Clock|InstantSource)\\.|<init>\\(IFZ\\)");
 
     private final Set<List<Object>> checked = new HashSet<>();
 
@@ -121,13 +123,17 @@ final class PureCode {
 
         @Override
         public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
-            if (opcode == Opcodes.GETSTATIC || opcode == Opcodes.PUTSTATIC) {
-                boolean isConstant = (isLibrary(owner) || load(owner).isEnum())
-                        && (Objects.requireNonNull(ReflectionUtils.findField(load(owner), name))
-                                                .getModifiers()
-                                        & Opcodes.ACC_FINAL)
-                                != 0;
-                Assert.isTrue(isConstant, caller.getName() + " uses the static field " + name);
+            boolean isOfEnum = load(owner).isEnum();
+            if (isOfEnum || opcode == Opcodes.GETSTATIC || opcode == Opcodes.PUTSTATIC) {
+                Field field = Objects.requireNonNull(ReflectionUtils.findField(load(owner), name));
+                // An enum may be a singleton that keeps the application's state.
+                boolean isPlain = field.isEnumConstant()
+                        || field.isSynthetic()
+                        || field.getType().isPrimitive()
+                        || field.getType() == String.class;
+                boolean isConstant =
+                        (field.getModifiers() & Opcodes.ACC_FINAL) != 0 && (isLibrary(owner) || (isOfEnum && isPlain));
+                Assert.isTrue(isConstant, caller.getName() + " uses the shared field " + name);
             }
         }
 
