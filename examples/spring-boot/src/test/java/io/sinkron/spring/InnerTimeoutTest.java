@@ -26,6 +26,8 @@ import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
@@ -260,6 +262,37 @@ class InnerTimeoutTest {
         assertInstanceOf(
                 NotHolderException.class,
                 call.handle((none, failure) -> failure).join());
+    }
+
+    @Test
+    void aTransactionOfAManagerThatIsNoBeanEndsWithinTheOuterOne() throws Exception {
+        Layout layout = Layout.WITHIN_THE_LOCK;
+        Mono<Void> inner = TransactionalOperator.create(new Manager()).transactional(service.required(Mono.empty()));
+        CompletableFuture<Void> call = layout.call(lock, inner);
+        assertHeldDuring(1, "commit");
+        assertHeldDuring(0, "commit");
+        call.join();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aFailedCommitIsReportedAfterTheRelease(Layout layout) {
+        CompletableFuture<Boolean> isFree = layout.call(lock, service.requiresNew(Mono.empty()))
+                .handle((none, failure) -> failure != null && !Apps.isHeld(node, lock));
+        awaitRequest(1, "commit").answered.complete(null);
+        Connection outer = awaitRequest(0, "commit");
+        outer.answered.completeExceptionally(new TransactionSystemException("a deferred constraint"));
+        assertTrue(isFree.join());
+    }
+
+    @Test
+    void aManagerMayHaveAnImmutableListOfListeners() {
+        Manager manager = new Manager();
+        TransactionExecutionListener own = new TransactionExecutionListener() {};
+        manager.setTransactionExecutionListeners(List.of(own));
+        app.getAutowireCapableBeanFactory().initializeBean(manager, "second");
+        assertEquals(2, manager.getTransactionExecutionListeners().size());
+        assertTrue(manager.getTransactionExecutionListeners().contains(own));
     }
 
     private static Connection awaitRequest(int index, String request) {

@@ -87,9 +87,21 @@ final class TransactionProgress {
         return isRollingBack;
     }
 
-    /** Whether an outcome may be that of a cancelled inner transaction, while this one can still commit. */
-    boolean doubts(int outcome) {
-        return followed != null && !isRollingBack && !(isCommitting && outcome == STATUS_COMMITTED);
+    /**
+     * Whether an outcome may be that of a cancelled inner transaction, while this one can still commit.
+     *
+     * @param transaction has heard the outcome; one whose manager is no bean shares the progress of the one around it
+     */
+    boolean doubts(ReactiveTransaction transaction, int outcome) {
+        return transaction.equals(followed)
+                && !isRollingBack
+                && !(isCommitting && (outcome == STATUS_COMMITTED || !isLaterOneRollingBack()));
+    }
+
+    /** Tells an inner transaction's rollback from the failure of this one's commit, of which no listener has heard yet. */
+    private boolean isLaterOneRollingBack() {
+        return Stream.of(ALL.values().toArray(new TransactionProgress[0]))
+                .anyMatch(other -> other.number > number && other.isRollingBack && !other.isOver());
     }
 
     private static final class Listener implements TransactionExecutionListener {

@@ -1,5 +1,6 @@
 package io.sinkron.spring.support;
 
+import java.util.ArrayList;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,8 @@ public final class Transactions {
     private static final class Present {
         static void watch(Object bean, BooleanSupplier holdsLocks, Runnable check) {
             if (bean instanceof PlatformTransactionManager && bean instanceof ConfigurableTransactionManager manager) {
+                // The application may have set an immutable list.
+                manager.setTransactionExecutionListeners(new ArrayList<>(manager.getTransactionExecutionListeners()));
                 manager.addListener(new Listener(holdsLocks, check));
             }
         }
