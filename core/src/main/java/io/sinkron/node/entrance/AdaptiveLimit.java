@@ -105,7 +105,7 @@ final class AdaptiveLimit {
     private void ended(long begunNanos, long now) {
         long length = now - periodStartNanos;
         if (length >= PERIOD_NANOS) {
-            exceededNanos = now - failedNanos > HORIZON_NANOS ? 0 : exceededNanos;
+            exceededNanos = isShedding(now) ? exceededNanos : 0;
             double decay = exceededNanos > 0 ? DECAY : SLOW_DECAY;
             recentServed = DECAY * recentServed + served;
             recentNanos = DECAY * recentNanos + (double) length;
@@ -157,6 +157,10 @@ final class AdaptiveLimit {
     /** Returns the longest timeout that the backlog is likely to exceed; 0 unless calls are being shed. */
     long hopelessNanos() {
         return exceededNanos + exceededNanos / 2;
+    }
+
+    boolean isShedding(long now) {
+        return exceededNanos > 0 && now - failedNanos <= HORIZON_NANOS;
     }
 
     /** Keeps shedding, because calls are being refused on arrival. */

@@ -68,6 +68,9 @@ public final class Entrance implements Outputs.Progress {
     /** The backlogs that may have room for a waiting call. */
     private final Set<Backlog> due = new LinkedHashSet<>();
 
+    /** The limits of backlogs that have shed their last call. Without them, the next calls would all begin at once. */
+    private final Map<Subject, AdaptiveLimit> resting = new HashMap<>();
+
     /** Reporting a refusal costs exceptions, so the calls behind a large number of them don't wait for that. */
     private final ArrayDeque<Runnable> refused = new ArrayDeque<>();
 
@@ -98,9 +101,9 @@ public final class Entrance implements Outputs.Progress {
         long flyingBytes;
         boolean hasLoads;
 
-        Backlog(Subject subject, long now) {
+        Backlog(Subject subject, AdaptiveLimit limit) {
             this.subject = subject;
-            this.limit = new AdaptiveLimit(subject.kind, now);
+            this.limit = limit;
         }
     }
 
@@ -182,7 +185,7 @@ public final class Entrance implements Outputs.Progress {
             refused.add(() -> outputs.complete(call.id(), refusal.get()));
             return;
         }
-        Backlog backlog = backlogs.computeIfAbsent(Subject.of(call, kind), subject -> new Backlog(subject, now));
+        Backlog backlog = backlogs.computeIfAbsent(Subject.of(call, kind), this::newBacklog);
         Lane lane = backlog.lanes.computeIfAbsent(keyOf(call), Lane::new);
         Entry entry = new Entry(call, backlog, lane, now);
         boolean isFree = lane.waiting.isEmpty() && backlog.ready.isEmpty() && hasRoom(entry) && !hasItsShare(entry);
@@ -197,6 +200,12 @@ public final class Entrance implements Outputs.Progress {
             backlog.waiting++;
             update(backlog, lane);
         }
+    }
+
+    private Backlog newBacklog(Subject subject) {
+        AdaptiveLimit rested = resting.remove(subject);
+        return new Backlog(
+                subject, rested != null && rested.isShedding(now) ? rested : new AdaptiveLimit(subject.kind, now));
     }
 
     /**
@@ -413,6 +422,10 @@ public final class Entrance implements Outputs.Progress {
                 : new Refusal.Overloaded(backlog.subject.kind.plural + " in flight", limit(entry));
         refused.add(() -> outputs.complete(entry.call.id(), refusal));
         leave(entry.call.id(), false);
+        if (backlog.open == 0 && isServing && backlog.limit.isShedding(now)) {
+            resting.values().removeIf(limit -> !limit.isShedding(now));
+            resting.put(backlog.subject, backlog.limit);
+        }
     }
 
     private void report(int most) {

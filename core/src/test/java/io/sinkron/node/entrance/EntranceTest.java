@@ -98,6 +98,21 @@ class EntranceTest {
     }
 
     @Test
+    void aBacklogThatHasShedItsLastCallKeepsItsLimitForAWhile() {
+        run(10, 500, 10);
+        run(5, 0, 0);
+        assertEquals(0, outputs.openCalls());
+        begun.clear();
+        run(1, 100, 0);
+        assertTrue(begun.size() < 50, begun.size() + " have begun");
+
+        run(11, 0, 0);
+        begun.clear();
+        run(1, 100, 0);
+        assertEquals(100, begun.size());
+    }
+
+    @Test
     void aNodeThatIsCutOffLetsCallsWaitUntilTheirDeadlines() {
         isServing = false;
         run(20, 100, 0);
