@@ -42,7 +42,8 @@ class SurgeSimulationTest {
         LOCK,
         UPDATE,
         REMOVE,
-        MISS
+        MISS,
+        SESSION
     }
 
     @Test
@@ -54,7 +55,8 @@ class SurgeSimulationTest {
     @Tag("slow")
     void everySeedRecovers() {
         SeedSweep.run(
-                LongStream.range(0, Effort.scale(6)).map(i -> Effort.firstSeed() + i), SurgeSimulationTest::check);
+                LongStream.range(0, Effort.scale(Work.values().length)).map(i -> Effort.firstSeed() + i),
+                SurgeSimulationTest::check);
     }
 
     private static void check(long seed) {
@@ -168,6 +170,10 @@ class SurgeSimulationTest {
                 case UPDATE -> cache.computeAsync(key, (name, old) -> VALUE, PutOptions.DEFAULT, CallOptions.DEFAULT);
                 case REMOVE -> cache.removeAsync(key, CallOptions.DEFAULT);
                 case MISS -> cache.getAsync(key, CallOptions.DEFAULT);
+                case SESSION ->
+                    node.locks()
+                            .clientSessions()
+                            .openAsync(Duration.ofMinutes(5), "x".repeat(100), CallOptions.DEFAULT);
             };
         }
 
