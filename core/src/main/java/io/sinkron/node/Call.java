@@ -38,8 +38,15 @@ public sealed interface Call extends Input {
      * its wait ends.
      *
      * @param waitNanos how long an acquire may wait, counted from now on this node's clock; 0 if it doesn't wait
+     * @param isEssential whether overload must not hold the command back, because a job would miss its tick
      */
-    record Replicate(long id, long deadlineNanos, CommandBody command, long waitNanos) implements Call {
+    record Replicate(long id, long deadlineNanos, CommandBody command, long waitNanos, boolean isEssential)
+            implements Call {
+        /** Creates a call that overload treats as its command's type demands. */
+        public Replicate(long id, long deadlineNanos, CommandBody command, long waitNanos) {
+            this(id, deadlineNanos, command, waitNanos, false);
+        }
+
         /** Rejects a missing command. */
         public Replicate {
             Objects.requireNonNull(command, "command");

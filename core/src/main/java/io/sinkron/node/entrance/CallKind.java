@@ -32,7 +32,8 @@ public enum CallKind {
     /** Returns the kind of a call. */
     public static CallKind of(Call call) {
         if (call instanceof Call.Replicate to) {
-            return to.command() instanceof LockCommand command && command.isNewWork() ? ACQUIRE : EXEMPT;
+            boolean isNewWork = to.command() instanceof LockCommand command && command.isNewWork();
+            return isNewWork && !to.isEssential() ? ACQUIRE : EXEMPT;
         } else if (call instanceof Call.Queue to) {
             QueueRequest request = to.request();
             return request.isSettlement() || RequestRules.isHarmless(request) ? EXEMPT : SEND;

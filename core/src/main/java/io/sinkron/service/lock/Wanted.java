@@ -29,6 +29,7 @@ import org.jspecify.annotations.NullMarked;
  * @param askedWait the caller's wait; the first request has the part of it that is left
  * @param tick the tick of a job that runs once; empty for other requests
  * @param isUntilDone whether the tick counts only when its job has returned
+ * @param isEssential as in {@link Call.Replicate}
  */
 @NullMarked
 record Wanted(
@@ -37,7 +38,8 @@ record Wanted(
         int permits,
         Duration askedWait,
         OptionalLong tick,
-        boolean isUntilDone) {
+        boolean isUntilDone,
+        boolean isEssential) {
     /** The limit for waits that have none, 100 years. Differences of two such deadlines still fit a {@code long}. */
     static final Duration LONGEST_WAIT = Duration.ofDays(36_500);
 
@@ -56,7 +58,7 @@ record Wanted(
         }
         boolean isEndless = isUntilDone && request.maxWait().compareTo(LONGEST_WAIT) > 0;
         Wanted lock = isUntilDone ? patient(isEndless ? request.maxWait(LONGEST_WAIT) : request) : one(request);
-        return new Wanted(lock.requests(), false, 0, lock.askedWait(), OptionalLong.of(tick), isUntilDone);
+        return new Wanted(lock.requests(), false, 0, lock.askedWait(), OptionalLong.of(tick), isUntilDone, false);
     }
 
     /** Returns a request whose wait has no limit. A wait that is repeated would lose its place in the line. */
@@ -92,7 +94,7 @@ record Wanted(
         if (leastMillis > 0 && (isForAll || first.mode() == LockMode.SHARED)) {
             throw Arguments.bad("holdAtLeast", "holdAtLeast can be used only when acquiring a single exclusive lock");
         }
-        return new Wanted(requests, isForAll, permits, first.maxWait(), OptionalLong.empty(), false);
+        return new Wanted(requests, isForAll, permits, first.maxWait(), OptionalLong.empty(), false, false);
     }
 
     LockRequest first() {
@@ -102,7 +104,11 @@ record Wanted(
     Wanted withFirst(LockRequest first) {
         List<LockRequest> changed = new ArrayList<>(requests);
         changed.set(0, first);
-        return new Wanted(changed, isForAll, permits, askedWait, tick, isUntilDone);
+        return new Wanted(changed, isForAll, permits, askedWait, tick, isUntilDone, isEssential);
+    }
+
+    Wanted essential() {
+        return new Wanted(requests, isForAll, permits, askedWait, tick, isUntilDone, true);
     }
 
     /** Returns the request with this owner, unless it names one. */
@@ -141,7 +147,7 @@ record Wanted(
     Request request(String session, Optional<LockCommand.Remember> remember) {
         LockCommand command = command(new LockOwner(session, first().owner()), remember);
         return (id, deadline) ->
-                new Call.Replicate(id, deadline, command, first().maxWait().toNanos());
+                new Call.Replicate(id, deadline, command, first().maxWait().toNanos(), isEssential);
     }
 
     private LockCommand command(LockOwner owner, Optional<LockCommand.Remember> remember) {

@@ -146,10 +146,12 @@ final class Settlements {
                 retry(message, refused.toString());
                 finish(one, () -> {});
             } else {
-                LOG.warn(
-                        "The handler could not acknowledge, retry or reject {}; the consumer repeats the call: {}",
-                        message,
-                        Failures.cause(error).getMessage());
+                if (!Failures.isOverload(error)) {
+                    LOG.warn(
+                            "The handler could not acknowledge, retry or reject {}; the consumer repeats the call: {}",
+                            message,
+                            Failures.cause(error).getMessage());
+                }
                 send(call.operation(), one, true, () -> {});
             }
         });

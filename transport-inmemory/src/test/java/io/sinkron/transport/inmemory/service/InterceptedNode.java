@@ -195,6 +195,14 @@ final class InterceptedNode implements InvocationInterceptor {
         return new Rule(onCalls, subject, (step, caller) -> platform.after(0, () -> caller.accept(answer)));
     }
 
+    /** Refuses calls as overloaded, either on the caller's thread or later. */
+    Rule overload(Class<?> subject, boolean isImmediate) {
+        Refusal refusal = new Refusal.Overloaded("calls of the test", 1);
+        return isImmediate
+                ? new Rule(onCalls, subject, (step, caller) -> caller.accept(refusal))
+                : answer(subject, refusal);
+    }
+
     /** Lets calls take effect, and tells their callers that the outcome is unknown. */
     Rule loseAnswers(Class<?> subject) {
         return new Rule(onAnswers, subject, (step, caller) -> caller.accept(UNKNOWN));
