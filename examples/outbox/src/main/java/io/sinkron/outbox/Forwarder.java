@@ -5,6 +5,7 @@ import io.sinkron.Bytes;
 import io.sinkron.common.Rights;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.QueueFullException;
+import io.sinkron.runtime.Failures;
 import io.sinkron.service.Blocking;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -207,7 +208,10 @@ final class Forwarder {
         Throttle throttle = throttles.computeIfAbsent(queue, name -> new Throttle());
         throttle.lastPass = pass;
         // One bad row fails its whole batch, and a batch may exceed the queue's bounds or a slow link's timeout.
-        throttle.maxRows = Math.max(1, batch.size() / 2);
+        // An overloaded node admits few calls of any size, so smaller batches would only starve the relay.
+        if (!Failures.isOverload(failure)) {
+            throttle.maxRows = Math.max(1, batch.size() / 2);
+        }
         if (batch.size() > 1 && (isInvalid(failure) || failure instanceof QueueFullException)) {
             hasLeftRows = true;
         } else if (isInvalid(failure)) {

@@ -5,11 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.Refusal;
 import io.sinkron.Sinkron;
+import io.sinkron.UnavailableException;
 import io.sinkron.transport.inmemory.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import javax.sql.DataSource;
@@ -34,6 +38,33 @@ class H2OutboxTest extends OutboxContract {
         running.answer(new Database(database.pool, 20));
         running.stop();
         assertEquals(1, warnings.get());
+    }
+
+    @Test
+    void anOverloadDelaysRowsWithoutShrinkingTheirBatch() throws Exception {
+        database.add(name, bodies(40));
+        List<Integer> batches = new ArrayList<>();
+        Forwarder.Sender refusingFour = (queue, batch) -> {
+            batches.add(batch.size());
+            return batches.size() > 4
+                    ? OutboxRelay.senderOf(node).send(queue, batch)
+                    : CompletableFuture.failedFuture(
+                            new UnavailableException(new Refusal.Overloaded("waiting sends", 1)));
+        };
+        Forwarder patient = new Forwarder(table(database.pool), refusingFour, Duration.ofHours(1));
+        forward(patient);
+        forward(patient);
+        assertEquals(List.of(40), batches);
+
+        Forwarder eager = new Forwarder(table(database.pool), refusingFour, Duration.ZERO);
+        try (Warnings warnings = new Warnings(Forwarder.class)) {
+            for (int i = 0; i < 4; i++) {
+                forward(eager);
+            }
+            assertEquals(1, warnings.lines.size());
+        }
+        assertEquals(List.of(40, 40, 40, 40, 40), batches);
+        assertEquals(List.of(bodies(40)), drain(name));
     }
 
     @Test
