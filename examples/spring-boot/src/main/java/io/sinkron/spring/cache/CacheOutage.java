@@ -27,6 +27,7 @@ final class CacheOutage {
 
     private static final Logger LOG = LoggerFactory.getLogger(CacheOutage.class);
     private static final Duration RECOVERY_PAUSE = Duration.ofMillis(200);
+    private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
     private final Sinkron node;
     private final CompletableFuture<Void> stopped;
@@ -43,6 +44,11 @@ final class CacheOutage {
 
     /** Whether the recovery runs. */
     private volatile boolean isBehind;
+
+    /** Whether the present outage has been logged. */
+    private boolean isLogged;
+
+    private long nextWarningNanos = System.nanoTime();
 
     /**
      * @param probe succeeds if the cluster serves the cache
@@ -81,10 +87,19 @@ final class CacheOutage {
         hasFailed = true;
         if (!isBehind) {
             isBehind = true;
-            LOG.warn(
-                    "Cache '{}' can't reach the cluster; its methods run without the cache until the cluster is available",
-                    cache);
+            warnIfDue();
             SystemPlatform.runLater(RECOVERY_PAUSE, this::recover);
+        }
+    }
+
+    /** Under overload, outages can begin and end several times a second. */
+    private synchronized void warnIfDue() {
+        if (!isLogged && System.nanoTime() - nextWarningNanos >= 0) {
+            isLogged = true;
+            nextWarningNanos = System.nanoTime() + WARNING_INTERVAL.toNanos();
+            LOG.warn(
+                    "Cache '{}' can't reach the cluster, or is overloaded; its methods run without the cache meanwhile",
+                    cache);
         }
     }
 
@@ -101,6 +116,7 @@ final class CacheOutage {
     }
 
     private void recover() {
+        warnIfDue();
         if (stopped.isDone()) {
             giveUp();
         } else if (!node.cluster().isReady(ServiceKind.CACHES)) {
@@ -133,7 +149,10 @@ final class CacheOutage {
     private synchronized void recovered(boolean hasSucceeded) {
         if (hasSucceeded && !hasFailed) {
             isBehind = false;
-            LOG.info("Cache '{}' is in use again, and has applied the evictions that it missed", cache);
+            if (isLogged) {
+                isLogged = false;
+                LOG.info("Cache '{}' is in use again, and has applied the evictions that it missed", cache);
+            }
         } else {
             SystemPlatform.runLater(RECOVERY_PAUSE, this::recover);
         }
