@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 
 /** Stands for the name of a managed Redis: it leads new connections to one server, and leaves the old ones where they are. */
 final class TcpProxy implements AutoCloseable {
@@ -30,6 +31,7 @@ final class TcpProxy implements AutoCloseable {
     private volatile String target;
     private volatile boolean hidesCluster;
     private volatile boolean cutsAfterHandshake;
+    private volatile long nanosPerByte;
 
     private static final class Link {
         final Socket client;
@@ -78,6 +80,11 @@ final class TcpProxy implements AutoCloseable {
 
     String uri() {
         return "redis://" + server.getInetAddress().getHostAddress() + ":" + port();
+    }
+
+    /** Limits the rate of each connection's requests. */
+    void throttle(int bytesPerSecond) {
+        nanosPerByte = 1_000_000_000L / bytesPerSecond;
     }
 
     /** Leads new connections there. */
@@ -144,6 +151,7 @@ final class TcpProxy implements AutoCloseable {
         OutputStream out = link.redis.getOutputStream();
         byte[] buffer = new byte[65_536];
         for (int size = in.read(buffer); size >= 0; size = in.read(buffer)) {
+            LockSupport.parkNanos(size * nanosPerByte);
             String request = new String(buffer, 0, size, StandardCharsets.ISO_8859_1);
             if (cutsAfterHandshake && request.contains("MAINT_NOTIFICATIONS")) {
                 cutsAfterHandshake = false;

@@ -7,10 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.bucket4j.BucketConfiguration;
 import io.github.bucket4j.distributed.AsyncBucketProxy;
+import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.IndeterminateException;
 import io.sinkron.Refusal;
 import io.sinkron.Sinkron;
+import io.sinkron.UnavailableException;
 import io.sinkron.cache.CoherentCache;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -87,6 +90,37 @@ class UnknownOutcomeTest {
             allWait.complete(null);
             assertThrows(CompletionException.class, old::join);
             assertTrue(young.join());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anOverloadFailsEachWaitingCallOnceAndTakesNoToken(boolean isImmediate) {
+        try (Sinkron node = Sinkron.inMemory()) {
+            CoherentCache<String, byte[]> cache = node.cache("limits", Codec.utf8(), Codec.bytes());
+            assertTrue(bucket(cache).tryConsume(10).join());
+            RuntimeException overload = new UnavailableException(new Refusal.Overloaded("waiting cache writes", 1));
+            AtomicInteger writes = new AtomicInteger();
+            AsyncBucketProxy bucket = bucket(cacheOf((proxy, method, arguments) -> {
+                if (method.getName().equals("computeAsync")) {
+                    writes.incrementAndGet();
+                    CompletableFuture<?> before =
+                            isImmediate ? allWait : cache.removeAsync("other", CallOptions.DEFAULT);
+                    return before.thenCompose(done -> CompletableFuture.failedFuture(overload));
+                }
+                Object result = method.invoke(cache, arguments);
+                return result instanceof CompletableFuture<?> read ? allWait.thenCompose(all -> read) : result;
+            }));
+            // So many immediate refusals would overflow the stack of a recursion.
+            List<CompletableFuture<Boolean>> calls = IntStream.range(0, isImmediate ? 10_000 : 10)
+                    .mapToObj(i -> bucket.tryConsume(1))
+                    .toList();
+            allWait.complete(null);
+            calls.forEach(call -> assertEquals(
+                    overload,
+                    assertThrows(CompletionException.class, call::join).getCause()));
+            assertEquals(calls.size(), writes.get());
+            assertEquals(90, bucket(cache).getAvailableTokens().join());
         }
     }
 
