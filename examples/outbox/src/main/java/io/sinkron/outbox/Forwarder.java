@@ -71,6 +71,8 @@ final class Forwarder {
     /** Whether this pass has left rows that the next one can send without waiting. */
     private boolean hasLeftRows;
 
+    private long pollNanos;
+
     Forwarder(OutboxTable table, Sender sender, Duration retryDelay) {
         this.table = table;
         this.sender = sender;
@@ -101,12 +103,20 @@ final class Forwarder {
             pass++;
             hasLeftRows = false;
         }
-        List<RowRef> chosen = choose(table.waiting(cursor));
+        long began = System.nanoTime();
+        List<RowRef> page = table.waiting(cursor);
+        pollNanos = System.nanoTime() - began;
+        List<RowRef> chosen = choose(page);
         if (!chosen.isEmpty() && !permit.isGranted()) {
             return false;
         }
         send(toBatches(table.load(chosen)));
         return !cursor.isEmpty() || hasLeftRows;
+    }
+
+    /** Returns how long the last query for waiting rows has taken. */
+    long pollNanos() {
+        return pollNanos;
     }
 
     /** Chooses the rows of this step, and moves the cursor past their queues. */

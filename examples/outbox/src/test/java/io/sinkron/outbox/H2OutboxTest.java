@@ -88,8 +88,7 @@ class H2OutboxTest extends OutboxContract {
     @Tag("slow")
     void aSingleNodeSucceedsAClusterIfItIsDurableOrAllowed(@TempDir Path directory) throws Exception {
         try (TestCluster cluster = TestCluster.start(2);
-                Sinkron durable =
-                        Sinkron.builder().node("n1").dataDirectory(directory).start()) {
+                Sinkron durable = durableNode(directory)) {
             for (Sinkron each : List.of(cluster.addClient("client"), cluster.node("n1"), durable, node)) {
                 database.add(name, "paid");
                 try (OutboxRelay relay =
@@ -126,18 +125,73 @@ class H2OutboxTest extends OutboxContract {
 
     @Test
     @Tag("slow")
-    void theLastPassEndsAlthoughRowsKeepComing() throws Exception {
+    void theLastPassEndsAlthoughRowsKeepComing(@TempDir Path directory) throws Exception {
         DataSource busy = database.watched(() -> {
             database.execute(
                     "INSERT INTO sinkron_outbox (queue, body) SELECT '" + name + "', 'x' FROM system_range(1, 200)");
             return null;
         });
-        OutboxRelay relay = Outbox.startRelay(node, busy);
-        await("the relay sends", () -> relay.sent() > 0);
-        relay.close();
-        await("the relay has stopped", () -> relay.status().isEmpty());
-        assertFalse(relay.isActive());
+        try (Sinkron durable = durableNode(directory)) {
+            OutboxRelay relay = Outbox.startRelay(durable, busy);
+            await("the relay sends", () -> relay.sent() > 0);
+            relay.close();
+            await("the relay has stopped", () -> relay.status().isEmpty());
+            assertFalse(relay.isActive());
+        }
         assertTrue(database.count("waiting") > 0);
+    }
+
+    @Test
+    void aClosingRelayMovesNoRowsIntoMemoryThatIsAboutToVanish() throws Exception {
+        CompletableFuture<Void> failed = new CompletableFuture<>();
+        // After a failure the relay pauses, so only a last pass could send the row.
+        DataSource failingOnce = database.watched(() -> {
+            if (failed.complete(null)) {
+                throw new AssertionError("the first statement fails");
+            }
+            return null;
+        });
+        database.add(name, "paid");
+        OutboxRelay relay = Outbox.startRelay(node, failingOnce);
+        failed.join();
+        relay.close();
+
+        assertEquals(1, database.count("waiting"));
+    }
+
+    @Test
+    @Tag("slow")
+    void aRelayReleasesItsLeaseThroughABusyPool(@TempDir Path directory) throws Exception {
+        AtomicInteger delayMillis = new AtomicInteger();
+        DataSource slow = database.watched(() -> {
+            Thread.sleep(delayMillis.get());
+            return null;
+        });
+        try (Sinkron durable = durableNode(directory);
+                OutboxRelay relay = Outbox.startRelay(durable, slow)) {
+            await("the relay is active", relay::isActive);
+            delayMillis.set(750);
+        }
+        assertTrue(new Lease(new Database(database.pool, 20), "next", false).hold());
+    }
+
+    @Test
+    @Tag("slow")
+    void slowPollsAreNotHurriedByCommits() throws Exception {
+        AtomicInteger moments = new AtomicInteger();
+        ManagedOutbox outbox = new ManagedOutbox(database.watched(() -> {
+            Thread.sleep(20);
+            return moments.incrementAndGet();
+        }));
+        long began = System.nanoTime();
+        OutboxRelay relay = outbox.startRelay(node, Duration.ofDays(1), false);
+        try (relay) {
+            for (int i = 0; i < 300; i++) {
+                Thread.sleep(10);
+                outbox.committed();
+            }
+        }
+        assertTrue(moments.get() / 2 <= (System.nanoTime() - began) / 200_000_000 + 15, moments::toString);
     }
 
     @Test

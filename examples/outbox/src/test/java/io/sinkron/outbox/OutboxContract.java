@@ -48,6 +48,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -410,7 +411,9 @@ abstract class OutboxContract {
         assertEquals(List.of(), drain(name));
 
         database.execute("DELETE FROM sinkron_outbox_lease");
-        Outbox.startRelay(node, database.pool).close();
+        try (OutboxRelay lone = Outbox.startRelay(node, database.pool)) {
+            await("the lone relay sends", () -> lone.sent() == 1);
+        }
         assertEquals(List.of("for the cluster"), drain(name));
     }
 
@@ -426,18 +429,27 @@ abstract class OutboxContract {
     }
 
     @Test
-    void aClosingRelaySendsTheLastMessagesUnlessAnotherIsActive() throws Exception {
-        Lease other = new Lease(new Database(database.pool, 20), "other", true);
+    void aClosingRelaySendsTheLastMessagesUnlessAnotherIsActive(@TempDir Path directory) throws Exception {
+        Lease other = new Lease(new Database(database.pool, 20), "other", false);
         assertTrue(other.hold());
         database.add(name, bodies(3));
-        try (OutboxRelay standby = Outbox.startRelay(node, database.pool)) {
-            await("the relay runs", () -> standby.status().isPresent());
-            Outbox.startRelay(node, database.pool).close();
-            assertEquals(List.of(), drain(name));
-            other.release();
+        try (Sinkron durable = durableNode(directory)) {
+            var queue = durable.queue(name, Codec.utf8());
+            try (OutboxRelay standby = Outbox.startRelay(durable, database.pool)) {
+                await("the relay runs", () -> standby.status().isPresent());
+                Outbox.startRelay(durable, database.pool).close();
+                assertEquals(List.of(), queue.receive(10, Duration.ZERO));
+                other.release();
+            }
+            assertEquals(3, queue.receive(10, Duration.ZERO).size());
         }
-        assertEquals(List.of(bodies(3)), drain(name));
         assertTrue(other.holdNow());
+    }
+
+    static Sinkron durableNode(Path directory) throws Exception {
+        Sinkron durable = Sinkron.builder().node("n1").dataDirectory(directory).start();
+        durable.awaitReady(Duration.ofSeconds(30));
+        return durable;
     }
 
     @Test

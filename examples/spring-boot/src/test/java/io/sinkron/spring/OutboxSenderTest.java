@@ -353,6 +353,10 @@ class OutboxSenderTest {
                         jdbc,
                         PROPAGATION_REQUIRED,
                         status -> batch.getBean(OutboxSender.class).send("events", "a"));
+                OutboxRelay relay = batch.getBean(OutboxRelay.class);
+                Apps.await(
+                        "the relay has run",
+                        () -> isAllowed ? relay.sent() == 2 : relay.status().isPresent());
             }
             assertEquals(isAllowed ? 2 : 0, shared.number("SELECT count(finished_at) FROM sinkron_outbox"));
         }
