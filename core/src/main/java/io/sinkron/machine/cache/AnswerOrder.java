@@ -15,12 +15,19 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class AnswerOrder {
     /** With up to this many busy lines, repeating every unanswered message is cheap, and repairs a loss soonest. */
-    static final int FEW_LINES = 32;
+    private static final int FEW_LINES = 32;
 
-    /** A peer may be silent for twice as long as its last answer took, within these bounds. */
-    private static final long MIN_SILENCE_NANOS = 800_000_000L;
+    /** The same for the bytes of their values. */
+    private static final long FEW_BYTES = 1 << 20;
 
+    /** A peer that answers within this time has no backlog. */
+    private static final long PROMPT_NANOS = CacheOptions.RETRY_NANOS / 2;
+
+    /** Any other peer may be silent for twice as long as its last answer took, up to this time. */
     private static final long MAX_SILENCE_NANOS = 3_000_000_000L;
+
+    /** The silence that is granted before large values are repeated, unless a loss is evident. */
+    private static final long COSTLY_SILENCE_NANOS = 800_000_000L;
 
     /** Messages that leave within this time may be answered in any order. */
     private static final long REORDER_NANOS = 50_000_000L;
@@ -32,7 +39,10 @@ final class AnswerOrder {
         long reachedNanos;
 
         long answeredNanos;
-        long silenceNanos = MIN_SILENCE_NANOS;
+        long silenceNanos;
+
+        /** Whether the last answer came promptly after a repetition, so that the first copy was probably lost. */
+        boolean hasLost;
 
         Peer(long now) {
             reachedNanos = now;
@@ -55,14 +65,18 @@ final class AnswerOrder {
         void answered(long now) {
             peer.reachedNanos += Math.max(0, firstSentNanos - peer.reachedNanos);
             peer.answeredNanos = now;
-            peer.silenceNanos = Math.min(Math.max(MIN_SILENCE_NANOS, 2 * (now - lastSentNanos)), MAX_SILENCE_NANOS);
+            boolean isPrompt = now - lastSentNanos < PROMPT_NANOS;
+            peer.silenceNanos = isPrompt ? 0 : Math.min(2 * (now - lastSentNanos), MAX_SILENCE_NANOS);
+            peer.hasLost = isPrompt && lastSentNanos != firstSentNanos;
         }
 
-        /** Decides whether the unanswered message is sent again now. Without a backlog, it always is. */
-        boolean repeats(boolean isBacklog, long now) {
-            boolean isUnderWay = isBacklog
+        /** Decides whether the unanswered message is sent again now, in a backlog of so many lines and bytes. */
+        boolean repeats(int lines, long bytes, long now) {
+            boolean isCostly = bytes > FEW_BYTES && !peer.hasLost;
+            long silence = Math.max(peer.silenceNanos, isCostly ? COSTLY_SILENCE_NANOS : 0);
+            boolean isUnderWay = (isCostly || lines > FEW_LINES)
                     && peer.reachedNanos - lastSentNanos < REORDER_NANOS
-                    && Math.min(now - lastSentNanos, now - peer.answeredNanos) < peer.silenceNanos;
+                    && Math.min(now - lastSentNanos, now - peer.answeredNanos) < silence;
             lastSentNanos = isUnderWay ? lastSentNanos : now;
             return !isUnderWay;
         }

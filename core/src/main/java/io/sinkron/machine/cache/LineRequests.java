@@ -125,7 +125,7 @@ final class LineRequests {
         NodeId home = context.placement.home(line.key);
         if (work.requestPlace == null) {
             work.requestPlace = order.sent(home, context.now);
-        } else if (!work.requestPlace.repeats(busy.size() > AnswerOrder.FEW_LINES, context.now)) {
+        } else if (!work.requestPlace.repeats(busy.size(), 0, context.now)) {
             return;
         }
         long epoch = context.epoch();

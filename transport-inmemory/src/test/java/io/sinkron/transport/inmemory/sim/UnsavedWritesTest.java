@@ -106,7 +106,8 @@ class UnsavedWritesTest implements WorldObserver {
         assertTrue(sent.get(CacheMessage.BusRdX.class) < keys, sent.toString());
         assertTrue(sent.get(CacheMessage.Grant.class) < 1.5 * keys, sent.toString());
         assertTrue(sent.get(CacheMessage.Backup.class) < 1.5 * keys, sent.toString());
-        assertTrue(sent.get(CacheMessage.WriteBack.class) < keys, sent.toString());
+        // Until the first one is answered, the write-backs look like lost ones.
+        assertTrue(sent.get(CacheMessage.WriteBack.class) < 2 * keys, sent.toString());
     }
 
     @Test
