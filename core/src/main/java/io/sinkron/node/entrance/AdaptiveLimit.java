@@ -128,7 +128,9 @@ final class AdaptiveLimit {
     int calls(long timeoutNanos, int open, boolean hasWaiting, long now) {
         double busy = PERIODS_IN_FLIGHT * peakServed;
         if (exceededNanos > 0) {
-            double inTime = recentServed / Math.max(1, recentNanos) * horizon(timeoutNanos) / 3;
+            // A flight below the usual latency would lower the rate, and with it the next limit.
+            double flight = (double) Math.min(timeoutNanos, HORIZON_NANOS / 3);
+            double inTime = recentServed / Math.max(1, recentNanos) * flight;
             return HEADROOM + (int) Math.min(busy, inTime);
         }
         boolean isLate = latencyNanos > (hasWaiting ? 0 : PERIOD_NANOS);
@@ -144,12 +146,13 @@ final class AdaptiveLimit {
     /**
      * Decides whether to refuse a call whose turn has come. Each refusal prolongs the shedding. Acquires are refused
      * after a quarter of their time, because most of it is meant for the lock, and a timeout costs a cancellation.
+     * Calls that are more patient than those that have timed out are never refused.
      */
     boolean sheds(long timeoutNanos, long leftNanos, long now) {
-        double needed = isOfAcquires && timeoutNanos <= hopelessNanos()
+        double needed = isOfAcquires
                 ? 0.75 * (double) timeoutNanos
                 : Math.min(0.6 * (double) timeoutNanos, flights * peakFlightNanos + PERIOD_NANOS);
-        boolean isShed = exceededNanos > 0 && (double) leftNanos < needed;
+        boolean isShed = timeoutNanos <= hopelessNanos() && (double) leftNanos < needed;
         failedNanos = isShed ? now : failedNanos;
         return isShed;
     }

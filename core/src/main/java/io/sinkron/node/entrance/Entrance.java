@@ -242,9 +242,9 @@ public final class Entrance implements Outputs.Progress {
         return entry.backlog.flying < limit(entry) && entry.backlog.flyingBytes < MAX_FLYING_BYTES;
     }
 
-    /** One cache key leaves a quarter of the room to the others. */
+    /** Cache keys that have calls in flight leave a quarter of the room to the others. */
     private boolean hasItsShare(Entry entry) {
-        return !entry.lane.key.isEmpty() && 4L * entry.lane.flying >= 3L * limit(entry);
+        return !entry.lane.key.isEmpty() && entry.lane.flying > 0 && 4L * entry.backlog.flying >= 3L * limit(entry);
     }
 
     private void fly(Entry entry) {

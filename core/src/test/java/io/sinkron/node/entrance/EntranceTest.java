@@ -145,6 +145,26 @@ class EntranceTest {
     }
 
     @Test
+    void severalHotKeysTogetherLeaveRoomForOthers() {
+        for (int i = 0; i < 2 * MAX_FLYING; i++) {
+            entrance.enter(put("hot" + i % 3, 5));
+        }
+        assertTrue(begins(put("other", 5)));
+    }
+
+    @Test
+    void theTimeoutOfAnImpatientCallCostsNoPatientOne() {
+        for (int i = 0; i < 6_000; i++) {
+            entrance.enter(put("k" + i, 5));
+        }
+        entrance.enter(put("impatient", 1));
+        run(3, 0, 0);
+        run(2, 0, 6_000);
+
+        assertEquals(6_000, count(CacheAnswer.Awaited.class));
+    }
+
+    @Test
     void aFullQueueHoldsUpNeitherItsConsumersNorOtherQueues() {
         for (int i = 0; i < MAX_FLYING; i++) {
             assertTrue(begins(queue("q", new QueueOp.Purge())));
