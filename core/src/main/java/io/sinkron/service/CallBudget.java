@@ -34,17 +34,20 @@ final class CallBudget {
         this.maxBytes = maxBytes;
     }
 
-    /** Takes bytes from the budget, or returns the refusal. */
-    Optional<Refusal.Overloaded> take(ServiceKind service, long bytes) {
+    /** Returns why a further call of a service would be refused. */
+    Optional<Refusal.Overloaded> refusal(ServiceKind service) {
         if (used.get(service.ordinal()) >= maxBytes / RESERVED_PART && total() >= maxBytes) {
             return Optional.of(new Refusal.Overloaded("bytes of open calls", maxBytes));
         }
         if (calls.get(service.ordinal()) >= MAX_CALLS) {
             return Optional.of(new Refusal.Overloaded("open calls", MAX_CALLS));
         }
+        return Optional.empty();
+    }
+
+    void take(ServiceKind service, long bytes) {
         calls.incrementAndGet(service.ordinal());
         used.addAndGet(service.ordinal(), bytes);
-        return Optional.empty();
     }
 
     void giveBack(ServiceKind service, long bytes) {

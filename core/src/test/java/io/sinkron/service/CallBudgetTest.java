@@ -9,30 +9,38 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class CallBudgetTest {
+    private static Optional<Refusal.Overloaded> take(CallBudget budget, ServiceKind service, long bytes) {
+        Optional<Refusal.Overloaded> refusal = budget.refusal(service);
+        if (refusal.isEmpty()) {
+            budget.take(service, bytes);
+        }
+        return refusal;
+    }
+
     @Test
     void eachServiceHasItsOwnNumberOfCalls() {
         CallBudget budget = new CallBudget(8L << 30);
         for (ServiceKind service : ServiceKind.values()) {
             for (int i = 0; i < CallBudget.MAX_CALLS; i++) {
-                assertEquals(Optional.empty(), budget.take(service, CallBudget.CALL_BYTES));
+                assertEquals(Optional.empty(), take(budget, service, CallBudget.CALL_BYTES));
             }
             budget.giveBack(service, 0);
             assertEquals(
-                    Optional.of(new Refusal.Overloaded("open calls", CallBudget.MAX_CALLS)), budget.take(service, 1));
+                    Optional.of(new Refusal.Overloaded("open calls", CallBudget.MAX_CALLS)), take(budget, service, 1));
             budget.giveBack(service, CallBudget.CALL_BYTES);
-            assertEquals(Optional.empty(), budget.take(service, 1));
+            assertEquals(Optional.empty(), take(budget, service, 1));
         }
     }
 
     @Test
     void aServiceThatHasUsedTheBudgetLeavesAPartToTheOthers() {
         CallBudget budget = new CallBudget(1_600);
-        assertEquals(Optional.empty(), budget.take(ServiceKind.QUEUES, 1_600));
+        assertEquals(Optional.empty(), take(budget, ServiceKind.QUEUES, 1_600));
         assertEquals(
-                Optional.of(new Refusal.Overloaded("bytes of open calls", 1_600)), budget.take(ServiceKind.QUEUES, 1));
-        assertEquals(Optional.empty(), budget.take(ServiceKind.LOCKS, 100));
-        assertTrue(budget.take(ServiceKind.LOCKS, 1).isPresent());
+                Optional.of(new Refusal.Overloaded("bytes of open calls", 1_600)), take(budget, ServiceKind.QUEUES, 1));
+        assertEquals(Optional.empty(), take(budget, ServiceKind.LOCKS, 100));
+        assertTrue(take(budget, ServiceKind.LOCKS, 1).isPresent());
         budget.giveBack(ServiceKind.QUEUES, 101);
-        assertEquals(Optional.empty(), budget.take(ServiceKind.QUEUES, 1));
+        assertEquals(Optional.empty(), take(budget, ServiceKind.QUEUES, 1));
     }
 }

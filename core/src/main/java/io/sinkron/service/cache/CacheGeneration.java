@@ -32,6 +32,7 @@ import io.sinkron.service.Refusals;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -47,6 +48,9 @@ import java.util.function.Supplier;
 final class CacheGeneration extends EntryLines {
 
     private static final long MAX_PAUSE_MILLIS = 20;
+
+    /** With more open writes, the entrance may be holding some of them back. */
+    private static final int BURST_WRITES = 128;
 
     private final String cache;
     private final Bytes name;
@@ -67,6 +71,9 @@ final class CacheGeneration extends EntryLines {
     /** The founding or configuring that this node has begun last. */
     private final AtomicReference<CompletableFuture<?>> setUp =
             new AtomicReference<>(CompletableFuture.completedFuture(null));
+
+    private final AtomicInteger openWrites = new AtomicInteger();
+    private volatile CompletableFuture<?> lastWrite = CompletableFuture.completedFuture(null);
 
     CacheGeneration(CacheConfig<?, ?> config, LineCalls lines, CacheCollector collector) {
         this.cache = config.name();
@@ -187,9 +194,19 @@ final class CacheGeneration extends EntryLines {
 
     @Override
     CompletableFuture<Answer> write(Operation<?> call, CacheRequest write) {
-        return isRetentionDue
+        CompletableFuture<Answer> answer = isRetentionDue
                 ? configure(call).thenCompose(done -> write(call, write, Guarded.MAX_ATTEMPTS))
                 : write(call, write, Guarded.MAX_ATTEMPTS);
+        openWrites.incrementAndGet();
+        lastWrite = answer.handle((done, failure) -> openWrites.decrementAndGet());
+        return answer;
+    }
+
+    /** Gives a burst of earlier writes half of the call's time, so that they don't land in the next generation. */
+    private CompletableFuture<?> afterBurst(Operation<?> call) {
+        return openWrites.get() > BURST_WRITES
+                ? CompletableFuture.anyOf(lastWrite, lines.pause(call.leftNanos() / 2))
+                : CompletableFuture.completedFuture(null);
     }
 
     @Override
@@ -265,7 +282,8 @@ final class CacheGeneration extends EntryLines {
 
     /** Ends the present generation, if the cache exists, and has its entries collected. */
     private CompletableFuture<Void> end(Operation<?> call, String operation, Function<CacheDescriptor, Change> change) {
-        CompletableFuture<?> stamped = lines.isTimed() ? lines.stamp(call) : CompletableFuture.completedFuture(null);
+        CompletableFuture<?> stamped = afterBurst(call)
+                .thenCompose(done -> lines.isTimed() ? lines.stamp(call) : CompletableFuture.completedFuture(null));
         return stamped.thenCompose(done -> update(
                                 call,
                                 LineCalls.remember(call, operation, cache),
