@@ -61,6 +61,9 @@ final class AdaptiveLimit {
     /** The mean time from arrival to answer, in the last period that had answers. */
     private double latencyNanos;
 
+    /** The lowest such mean of the last seconds without shedding. */
+    private double usualNanos = HORIZON_NANOS;
+
     private long servedNanos;
     private long failedNanos;
 
@@ -96,7 +99,8 @@ final class AdaptiveLimit {
     void timedOut(long timeoutNanos, long begunNanos, int open, boolean isCrowded, long now) {
         ended(begunNanos, now);
         boolean isSilent = now - servedNanos > 2 * HORIZON_NANOS;
-        if (open >= MIN_BACKLOG && (isSilent || isCrowded || latencyNanos > horizon(timeoutNanos) / 4)) {
+        boolean isLate = latencyNanos > partOf(timeoutNanos, 4);
+        if (open >= MIN_BACKLOG && (isSilent || isCrowded || isLate)) {
             exceededNanos = Math.max(exceededNanos, timeoutNanos);
             failedNanos = now;
         }
@@ -112,7 +116,10 @@ final class AdaptiveLimit {
             peakPerNano = Math.max(decay * peakPerNano, recentServed / recentNanos);
             peakServed = Math.max(decay * peakServed, served);
             peakFlightNanos *= Math.sqrt(DECAY);
-            latencyNanos = served > 0 ? latencySumNanos / served : latencyNanos;
+            if (served > 0) {
+                latencyNanos = latencySumNanos / served;
+                usualNanos = Math.min(latencyNanos, exceededNanos > 0 ? usualNanos : usualNanos / SLOW_DECAY + 1e6);
+            }
             periodStartNanos = now;
             served = 0;
             latencySumNanos = 0;
@@ -128,9 +135,7 @@ final class AdaptiveLimit {
     int calls(long timeoutNanos, int open, boolean hasWaiting, long now) {
         double busy = PERIODS_IN_FLIGHT * peakServed;
         if (exceededNanos > 0) {
-            // A flight below the usual latency would lower the rate, and with it the next limit.
-            double flight = (double) Math.min(timeoutNanos, HORIZON_NANOS / 3);
-            double inTime = recentServed / Math.max(1, recentNanos) * flight;
+            double inTime = recentServed / Math.max(1, recentNanos) * partOf(timeoutNanos, 3);
             return HEADROOM + (int) Math.min(busy, inTime);
         }
         boolean isLate = latencyNanos > (hasWaiting ? 0 : PERIOD_NANOS);
@@ -176,7 +181,11 @@ final class AdaptiveLimit {
         return now - servedNanos >= HORIZON_NANOS - PERIOD_NANOS;
     }
 
-    private static double horizon(long timeoutNanos) {
-        return (double) Math.min(timeoutNanos, HORIZON_NANOS);
+    /**
+     * Returns a part of a timeout. For a tight one, that is at least twice the usual latency: no refusal can lower that
+     * latency, and a limit that aimed below it would lower the rate, and with it the next limit.
+     */
+    private double partOf(long timeoutNanos, double parts) {
+        return Math.min((double) HORIZON_NANOS / parts, Math.max((double) timeoutNanos / parts, 2 * usualNanos));
     }
 }

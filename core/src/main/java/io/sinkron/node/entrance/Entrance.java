@@ -49,6 +49,11 @@ public final class Entrance implements Outputs.Progress {
     /** The first answer to a lookup leaves a local copy, which answers the waiting ones. */
     private static final int MAX_FLYING_LOOKUPS = 256;
 
+    /** With more waiting keys, a key's turn covers several writes, of so many bytes. */
+    private static final int FEW_LANES = 16;
+
+    private static final int MAX_FOLLOWING_BYTES = 64 << 10;
+
     /** A member ends a client's call up to 250 ms before its deadline. */
     private static final long DEADLINE_MARGIN_NANOS = 300_000_000L;
 
@@ -408,11 +413,29 @@ public final class Entrance implements Outputs.Progress {
             long left = first.call.deadlineNanos() - now;
             if (!isServing || isAdministration(first.call) || !backlog.limit.sheds(first.timeoutNanos(), left, now)) {
                 fly(first);
+                flyFollowers(backlog, first.lane);
                 return true;
             }
             refuse(first);
         }
         return false;
+    }
+
+    /** Begins a key's further small writes too, if its next turn is far away. A member performs them together. */
+    private void flyFollowers(Backlog backlog, Lane lane) {
+        if (backlog.subject.kind != CallKind.WRITE
+                || backlog.ready.size() <= FEW_LANES
+                || backlog.limit.isShedding(now)) {
+            return;
+        }
+        for (int calls = 0, bytes = 0; calls < TURN_CALLS && !lane.waiting.isEmpty(); calls++) {
+            Entry next = lane.waiting.iterator().next();
+            bytes += next.bytes;
+            if (bytes > MAX_FOLLOWING_BYTES) {
+                return;
+            }
+            fly(next);
+        }
     }
 
     private void refuse(Entry entry) {

@@ -48,6 +48,7 @@ class EntranceTest {
     private boolean isServing = true;
     private long now = Long.MAX_VALUE - 3 * SECOND;
     private long lastId;
+    private long timeoutMillis = 5_000;
 
     EntranceTest() {
         outputs.watch(entrance);
@@ -69,6 +70,16 @@ class EntranceTest {
         assertEquals(failed, count(Refusal.class));
         assertEquals(0, outputs.openCalls());
         assertEquals(now + SECOND, entrance.deadline(now + SECOND));
+    }
+
+    @Test
+    void aSurgeWithAShortTimeoutIsServedAtTheCapacity() {
+        timeoutMillis = 400;
+        run(5, 1_000, 500);
+        long before = count(CacheAnswer.Awaited.class);
+        run(4, 1_000, 500);
+
+        assertTrue(count(CacheAnswer.Awaited.class) - before >= 1_800);
     }
 
     @Test
@@ -153,6 +164,17 @@ class EntranceTest {
     }
 
     @Test
+    void aKeyBesideAnImportBeginsItsWaitingWritesInOneTurn() {
+        for (int i = 0; i < 2_000; i++) {
+            entrance.enter(put(i >= 500 && i % 100 == 99 ? "progress" : "k" + i, 60));
+        }
+        run(1, 0, 500);
+
+        assertTrue(begun.contains(lastId));
+        assertFalse(begun.contains(lastId - 1));
+    }
+
+    @Test
     void theTimeoutOfAnImpatientCallCostsNoPatientOne() {
         for (int i = 0; i < 6_000; i++) {
             entrance.enter(put("k" + i, 5));
@@ -213,7 +235,7 @@ class EntranceTest {
     private void run(int seconds, int offered, int capacity) {
         for (int step = 0; step < seconds * STEPS_PER_SECOND; step++) {
             for (int i = 0; i < offered / STEPS_PER_SECOND; i++) {
-                entrance.enter(put("k" + lastId, 5));
+                entrance.enter(put("k" + lastId, (double) timeoutMillis / 1_000));
             }
             now += SECOND / STEPS_PER_SECOND;
             entrance.at(now);
@@ -246,14 +268,14 @@ class EntranceTest {
         return answers.values().stream().filter(type::isInstance).count();
     }
 
-    private Call put(String key, int seconds) {
+    private Call put(String key, double seconds) {
         return cache(
                 new CacheRequest.Put(Bytes.utf8(key), Bytes.EMPTY, -1, 0, Durability.BACKED_UP, Optional.empty()),
                 seconds);
     }
 
-    private Call cache(CacheRequest request, int seconds) {
-        return new Call.Cache(++lastId, now + seconds * SECOND, request);
+    private Call cache(CacheRequest request, double seconds) {
+        return new Call.Cache(++lastId, now + (long) (seconds * SECOND), request);
     }
 
     private Call queue(String name, QueueOp operation) {
