@@ -202,10 +202,10 @@ final class CacheGeneration extends EntryLines {
         return answer;
     }
 
-    /** Gives a burst of earlier writes half of the call's time, so that they don't land in the next generation. */
+    /** Gives a burst of earlier writes a tenth of the call's time, so that they don't land in the next generation. */
     private CompletableFuture<?> afterBurst(Operation<?> call) {
         return openWrites.get() > BURST_WRITES
-                ? CompletableFuture.anyOf(lastWrite, lines.pause(call.leftNanos() / 2))
+                ? CompletableFuture.anyOf(lastWrite, lines.pause(call.leftNanos() / 10))
                 : CompletableFuture.completedFuture(null);
     }
 

@@ -20,6 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Loads within the cluster's capacity, which the protections against overload must not harm. */
 class CacheBurstTest {
@@ -71,6 +73,22 @@ class CacheBurstTest {
     }
 
     @Test
+    void emptyingACacheWaitsOnlyBrieflyForSlowWrites() {
+        int client = cluster.addClient();
+        CoherentCache<String, String> cache = open(client);
+        cluster.network().quality(new LinkQuality(2_000_000, 0, 0, 0, 0, 0, 0));
+        CompletableFuture<?> emptied = cluster.call(client, () -> {
+            for (int i = 0; i < 300; i++) {
+                var unused = cache.putAsync("hot", "", PutOptions.DEFAULT, CallOptions.DEFAULT);
+            }
+            return cache.invalidateAllAsync(CallOptions.DEFAULT);
+        });
+        cluster.pass(ofMillis(700));
+
+        assertTrue(emptied.isDone() && !emptied.isCompletedExceptionally());
+    }
+
+    @Test
     void aBulkCallIsAdmittedOrRefusedAsAWhole() {
         Codec<String> filling = Codec.of(
                 "filling",
@@ -88,12 +106,13 @@ class CacheBurstTest {
         });
     }
 
-    @Test
-    void callersWithATightTimeoutRecoverFromAPause() {
+    @ParameterizedTest
+    @ValueSource(ints = {170, 250})
+    void callersWithATightTimeoutRecoverFromAPause(int timeoutMillis) {
         int client = cluster.addClient();
         CoherentCache<String, String> cache = open(client);
         cluster.network().quality(new LinkQuality(20_000_000, 0, 0, 0, 0, 0, 0));
-        CallOptions tight = CallOptions.DEFAULT.within(ofMillis(250));
+        CallOptions tight = CallOptions.DEFAULT.within(ofMillis(timeoutMillis));
         List<CompletableFuture<?>> reads = new ArrayList<>();
         for (int step = 0; step < 400; step++) {
             if (step == 50) {
