@@ -15,6 +15,7 @@ import io.sinkron.queue.MessageQueue;
 import io.sinkron.spi.QueueStore;
 import io.sinkron.spi.contract.TableQueueStore;
 import java.lang.reflect.Proxy;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,8 +62,11 @@ class HttpSurgeTest {
                 .start()) {
             node.awaitReady(Duration.ofSeconds(30));
             Api api = new Api(node);
-            try (HttpServer server =
-                    HttpServer.start(new InetSocketAddress("127.0.0.1", 0), HttpLimits.DEFAULT, api, api::headers)) {
+            try (HttpServer server = HttpServer.start(
+                    new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                    HttpLimits.DEFAULT,
+                    api,
+                    api::headers)) {
                 surge(
                         new ApiCaller(new Specification(), "http://127.0.0.1:" + server.port()),
                         node.queue("q", Codec.utf8()));
