@@ -14,6 +14,7 @@
     <Or>
       <Class name="io.sinkron.node.core.Node"/>
       <Class name="io.sinkron.node.client.ClientNode"/>
+      <Class name="io.sinkron.node.entrance.Entrance"/>
       <Class name="io.sinkron.node.health.Health"/>
       <Class name="io.sinkron.machine.cache.LineTable"/>
     </Or>
@@ -106,7 +107,7 @@
   <!-- Only the relay's thread uses these. -->
   <Match>
     <Class name="io.sinkron.outbox.Forwarder"/>
-    <Field name="~pass|hasLeftRows"/>
-    <Bug pattern="AT_NONATOMIC_OPERATIONS_ON_SHARED_VARIABLE,AT_STALE_THREAD_WRITE_OF_PRIMITIVE"/>
+    <Field name="~pass|hasLeftRows|pollNanos"/>
+    <Bug pattern="AT_NONATOMIC_64BIT_PRIMITIVE,AT_NONATOMIC_OPERATIONS_ON_SHARED_VARIABLE,AT_STALE_THREAD_WRITE_OF_PRIMITIVE"/>
   </Match>
 </FindBugsFilter>
