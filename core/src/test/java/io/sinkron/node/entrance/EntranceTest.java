@@ -10,9 +10,11 @@ import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cache.Durability;
+import io.sinkron.common.CacheKeys;
 import io.sinkron.machine.cache.CacheAnswer;
 import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.cache.CacheRequest.Updater;
+import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueRequest;
 import io.sinkron.node.Call;
 import io.sinkron.node.NodeEffect;
@@ -203,6 +205,49 @@ class EntranceTest {
             assertTrue(begins(cache(new CacheRequest.Claim(Bytes.utf8("k" + i), 1, 0), 5)));
         }
         assertFalse(begins(cache(new CacheRequest.Get(Bytes.utf8("k")), 5)));
+    }
+
+    @Test
+    void onlyCallsThatKeepOrEndWorkOvertakeAFlood() {
+        LockCommand open = new LockCommand.OpenSession("s", 1_000, "", NodeId.of("n1"));
+
+        assertTrue(CallKind.isUrgent(new Call.KeepAlive(1, now, "s")));
+        assertTrue(CallKind.isUrgent(queue("q", new QueueOp.Ack(List.of("receipt")))));
+        assertTrue(CallKind.isUrgent(new Call.Replicate(1, now, new LockCommand.CloseSession("s"), 0)));
+        assertTrue(CallKind.isUrgent(new Call.Replicate(1, now, open, 0, true)));
+        assertFalse(CallKind.isUrgent(new Call.Replicate(1, now, open, 0)));
+        assertFalse(CallKind.isUrgent(queue("q", new QueueOp.Purge())));
+        assertFalse(CallKind.isUrgent(put("k", 5)));
+    }
+
+    @Test
+    void missesAndLookupsHaveTheirOwnBacklogsAndWaitsHaveNone() {
+        Bytes key = Bytes.utf8("k");
+
+        assertEquals(CallKind.READ, CallKind.of(cache(new CacheRequest.GetOrMark(key, key, 1), 5)));
+        assertEquals(CallKind.LOOKUP, CallKind.of(cache(new CacheRequest.Get(CacheKeys.generationKey("c")), 5)));
+        assertEquals(CallKind.EXEMPT, CallKind.of(cache(new CacheRequest.Await(key, 1), 5)));
+    }
+
+    @Test
+    void aCallLendsItsPlaceWhileItsFunctionRuns() {
+        run(1, MAX_FLYING + 50, 0);
+        entrance.computes(1);
+        entrance.advance(true);
+        assertEquals(MAX_FLYING + 1, begun.size());
+
+        entrance.computed(1);
+        outputs.waits(2);
+        entrance.advance(true);
+        assertEquals(MAX_FLYING + 1, begun.size());
+    }
+
+    @Test
+    void aCrowdIsTurnedAwayEvenIfTheNodeHasLostItsLease() {
+        isServing = false;
+        run(6, 5_000, 0);
+
+        assertTrue(entrance.refusal(put("k", 5), now).isPresent());
     }
 
     @Test

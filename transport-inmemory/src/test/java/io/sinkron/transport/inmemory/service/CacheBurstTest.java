@@ -2,11 +2,14 @@ package io.sinkron.transport.inmemory.service;
 
 import static java.time.Duration.ofMillis;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.FullBudget;
+import io.sinkron.Refusal;
+import io.sinkron.UnavailableException;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
@@ -103,6 +106,9 @@ class CacheBurstTest {
 
             assertEquals(Map.of(), cache.putAll(entries).failures());
             assertEquals(entries.keySet(), cache.putAll(entries).failures().keySet());
+            var refusal = (Refusal.Overloaded) assertThrows(UnavailableException.class, () -> cache.put("a", ""))
+                    .refusal();
+            assertTrue(refusal.maximum() < Runtime.getRuntime().maxMemory() / 2);
         });
     }
 
