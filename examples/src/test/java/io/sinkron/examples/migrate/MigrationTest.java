@@ -93,7 +93,7 @@ class MigrationTest {
         Map<String, String> served = endWithOneNodeBehind();
         Map<Path, Long> files = OldData.contents(old);
 
-        migrate(3).is(1, "those of 1 of 3 voters");
+        migrate(3).is(1, "cover only 1 of 3 voters");
         run(arguments(List.of("n1=" + old.resolve("n1"), "n3=" + earlier))).is(1, "it is an earlier copy");
         run(arguments(List.of("n1=" + old.resolve("n1"), "n2=" + temporary.resolve("no"))))
                 .is(1, "not a directory");
@@ -160,7 +160,7 @@ class MigrationTest {
         servers.call(others[0], "POST /sessions", "{'ttl_ms':3600000,'label':'acknowledged'}");
         servers.kill(others);
 
-        migrate(leader).is(1, "those of 1 of 3 voters");
+        migrate(leader).is(1, "cover only 1 of 3 voters");
         List<String> alone = arguments(List.of("n" + leader + "=" + old.resolve("n" + leader)));
         alone.set(2, "--peers=n" + leader + "=" + servers.address(leader));
         run(alone).is(1, "give the --peers of the old servers");
