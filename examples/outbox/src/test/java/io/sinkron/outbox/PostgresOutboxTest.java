@@ -47,6 +47,7 @@ class PostgresOutboxTest extends ServerContract {
             tenant.setConnectionInitSql("SET search_path = acme, public");
             assertEquals(List.of(), warningsOfCommitsTo(tenant));
         }
+        forward();
         assertEquals(2, drain(name).size());
     }
 
