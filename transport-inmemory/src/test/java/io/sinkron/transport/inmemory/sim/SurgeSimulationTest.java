@@ -59,6 +59,12 @@ class SurgeSimulationTest {
                 SurgeSimulationTest::check);
     }
 
+    @Test
+    @Tag("slow")
+    void aFollowerKeepsUpAlthoughSomeAppendsOvertakeEachOther() {
+        check(26_123_113_420_042L);
+    }
+
     private static void check(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         Work work = Work.values()[Math.floorMod(seed, Work.values().length)];
@@ -173,7 +179,7 @@ class SurgeSimulationTest {
                 case SESSION ->
                     node.locks()
                             .clientSessions()
-                            .openAsync(Duration.ofMinutes(5), "x".repeat(100), CallOptions.DEFAULT);
+                            .openAsync(Duration.ofSeconds(5), "x".repeat(100), CallOptions.DEFAULT);
             };
         }
 
