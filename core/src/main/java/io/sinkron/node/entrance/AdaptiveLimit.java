@@ -99,7 +99,9 @@ final class AdaptiveLimit {
     void timedOut(long timeoutNanos, long begunNanos, int open, boolean isCrowded, long now) {
         ended(begunNanos, now);
         boolean isSilent = now - servedNanos > 2 * HORIZON_NANOS;
-        boolean isLate = latencyNanos > partOf(timeoutNanos, 4);
+        // With a tight timeout, the usual latency must not count as late, because no refusal can lower it.
+        boolean isLate =
+                4 * latencyNanos > Math.min((double) HORIZON_NANOS, Math.max((double) timeoutNanos, 8 * usualNanos));
         if (open >= MIN_BACKLOG && (isSilent || isCrowded || isLate)) {
             exceededNanos = Math.max(exceededNanos, timeoutNanos);
             failedNanos = now;
@@ -135,7 +137,9 @@ final class AdaptiveLimit {
     int calls(long timeoutNanos, int open, boolean hasWaiting, long now) {
         double busy = PERIODS_IN_FLIGHT * peakServed;
         if (exceededNanos > 0) {
-            double inTime = recentServed / Math.max(1, recentNanos) * partOf(timeoutNanos, 3);
+            // A flight below the cluster's latency would lower the rate, and with it the next limit.
+            double flight = (double) Math.min(timeoutNanos, HORIZON_NANOS / 3);
+            double inTime = recentServed / Math.max(1, recentNanos) * flight;
             return HEADROOM + (int) Math.min(busy, inTime);
         }
         boolean isLate = latencyNanos > (hasWaiting ? 0 : PERIOD_NANOS);
@@ -179,13 +183,5 @@ final class AdaptiveLimit {
     /** Whether the cluster has answered no call for a whole default timeout. */
     boolean isStalled(long now) {
         return now - servedNanos >= HORIZON_NANOS - PERIOD_NANOS;
-    }
-
-    /**
-     * Returns a part of a timeout. For a tight one, that is at least twice the usual latency: no refusal can lower that
-     * latency, and a limit that aimed below it would lower the rate, and with it the next limit.
-     */
-    private double partOf(long timeoutNanos, double parts) {
-        return Math.min((double) HORIZON_NANOS / parts, Math.max((double) timeoutNanos / parts, 2 * usualNanos));
     }
 }

@@ -421,10 +421,14 @@ public final class Entrance implements Outputs.Progress {
         return false;
     }
 
-    /** Begins a key's further small writes too, if its next turn is far away. A member performs them together. */
+    /**
+     * Begins a key's further small writes too, if an import of mostly distinct keys puts its next turn far away. Among
+     * many busy keys, a few would take all the room, although a client sends the writes of a key one at a time.
+     */
     private void flyFollowers(Backlog backlog, Lane lane) {
         if (backlog.subject.kind != CallKind.WRITE
                 || backlog.ready.size() <= FEW_LANES
+                || backlog.waiting - lane.waiting.size() > 2 * backlog.ready.size()
                 || backlog.limit.isShedding(now)) {
             return;
         }

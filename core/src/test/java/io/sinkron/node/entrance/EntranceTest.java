@@ -74,14 +74,15 @@ class EntranceTest {
         assertEquals(now + SECOND, entrance.deadline(now + SECOND));
     }
 
+    /** A limit that reached the full capacity here would starve callers whose latency has merely risen. */
     @Test
-    void aSurgeWithAShortTimeoutIsServedAtTheCapacity() {
+    void aSurgeWithAShortTimeoutIsServedAtAboutHalfTheCapacity() {
         timeoutMillis = 400;
         run(5, 1_000, 500);
         long before = count(CacheAnswer.Awaited.class);
         run(4, 1_000, 500);
 
-        assertTrue(count(CacheAnswer.Awaited.class) - before >= 1_800);
+        assertTrue(count(CacheAnswer.Awaited.class) - before >= 900);
     }
 
     @Test

@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Loads within the cluster's capacity, which the protections against overload must not harm. */
 class CacheBurstTest {
@@ -58,6 +58,18 @@ class CacheBurstTest {
         cluster.pass(ofMillis(50));
         cluster.heal();
         cluster.pass(ofMillis(700));
+
+        assertTrue(puts.stream().allMatch(put -> put.getNow(0L) > 0));
+    }
+
+    @Test
+    void aClientsBurstOverAFewDozenKeysSucceeds() {
+        int client = cluster.addClient();
+        CoherentCache<String, String> cache = open(client);
+        cluster.network().quality(new LinkQuality(5_000_000, 0, 0, 0, 0, 0, 0));
+        List<CompletableFuture<Long>> puts = new ArrayList<>();
+        cluster.run(client, () -> IntStream.range(0, 100).forEach(round -> puts.addAll(burst(cache, 50))));
+        cluster.pass(ofMillis(5_000));
 
         assertTrue(puts.stream().allMatch(put -> put.getNow(0L) > 0));
     }
@@ -113,15 +125,17 @@ class CacheBurstTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {170, 250})
-    void callersWithATightTimeoutRecoverFromAPause(int timeoutMillis) {
+    @CsvSource({"170, 20", "250, 20", "250, 3"})
+    void callersWithATightTimeoutRecoverFromAPause(int timeoutMillis, long firstHopMillis) {
         int client = cluster.addClient();
         CoherentCache<String, String> cache = open(client);
-        cluster.network().quality(new LinkQuality(20_000_000, 0, 0, 0, 0, 0, 0));
+        cluster.network().quality(new LinkQuality(firstHopMillis * 1_000_000, 0, 0, 0, 0, 0, 0));
         CallOptions tight = CallOptions.DEFAULT.within(ofMillis(timeoutMillis));
         List<CompletableFuture<?>> reads = new ArrayList<>();
-        for (int step = 0; step < 400; step++) {
-            if (step == 50) {
+        for (int step = 0; step < 500; step++) {
+            if (step == 100) {
+                cluster.network().quality(new LinkQuality(20_000_000, 0, 0, 0, 0, 0, 0));
+            } else if (step == 150) {
                 cluster.machine(cluster.memberOf(client)).pause(ofMillis(400).toNanos());
             }
             cluster.run(client, () -> {
@@ -133,6 +147,6 @@ class CacheBurstTest {
         }
 
         assertTrue(reads.stream().anyMatch(CompletableFuture::isCompletedExceptionally));
-        reads.subList(1_500, 2_000).forEach(cluster::await);
+        reads.subList(2_000, 2_500).forEach(cluster::await);
     }
 }
