@@ -72,7 +72,7 @@ class FloodTest {
             try {
                 for (int i = 0; i < SECONDS; i++) {
                     Thread.sleep(1_000);
-                    assertTrue(deliveries.get(i).ackAsync().get());
+                    assertTrue(deliveries.get(i).ackAsync().get(), "the acknowledgement was stale");
                     locks.get(i).closeAsync().get();
                 }
                 // The first calls have reached their deadlines by now, and useful work must go on all the same.
@@ -84,7 +84,7 @@ class FloodTest {
                 isOver.set(true);
                 loop.join();
             }
-            assertTrue(locks.get(SECONDS).isValid());
+            assertTrue(locks.get(SECONDS).isValid(), "the lock was lost");
         }
     }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
  * All planted bugs, against everything that may find them: first the unit tests, properties, scripts and random schedules, then the exhaustive search of Raft,
  * and last the simulator; with {@code -Dsinkron.planted.simulate=true} the simulator hunts each bug, whatever found it first, which takes hours. Prints a table; fails if nothing finds a bug. Begins with no bug at all, in which nothing must be found.
  *
- * <p>{@code -Dsinkron.planted.only=expression} takes the bugs in whose names the expression is found, and no run without a bug; {@code -Dsinkron.planted.seeds=N} and {@code -Dsinkron.planted.minutes=M} bound the
+ * <p>{@code -Dsinkron.planted.only=expression} takes the bugs in whose names the expression is found (the run without a bug is named {@code none}); {@code -Dsinkron.planted.seeds=N} and {@code -Dsinkron.planted.minutes=M} bound the
  * simulator for each bug (0 seeds leave it out); {@code -Dsinkron.planted.parallel=P} bugs are tried at a time.
  */
 @Tag("long")
@@ -65,7 +65,7 @@ class PlantedSuiteTest {
     void everyPlantedBugIsFound() throws Exception {
         List<Path> classes = new ArrayList<>();
         List<PlantedBug> bugs = new ArrayList<>();
-        if (ONLY.pattern().isEmpty()) {
+        if (ONLY.matcher(NONE.id()).find()) {
             bugs.add(NONE);
         }
         PlantedBug.all().stream().filter(bug -> ONLY.matcher(bug.id()).find()).forEach(bugs::add);
