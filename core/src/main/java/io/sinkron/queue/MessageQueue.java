@@ -86,7 +86,8 @@ public interface MessageQueue<T> {
      * dead letter, and overwrite a newer state when it is redriven.
      *
      * <p>The earlier message is replaced however long it has waited, also in a full queue. If a consumer has it and gives
-     * it back, it is removed then. Plain sends to the group stay.
+     * it back, it is removed then, unless the new one has been cancelled or redriven meanwhile. Plain sends to the group
+     * stay.
      *
      * <p>From feature level 5 on, the new message takes the earlier one's place in line, so a key that keeps changing
      * is delivered behind a backlog too. If the earlier one was delivered or is postponed, the new one goes to the end.

@@ -38,6 +38,13 @@ class CombinedQueuesTest {
         assertEquals(Set.of(), coverage.missing(), "no seed has used these; draw them in Draws or CombinedRun");
     }
 
+    @Test
+    @Tag("slow")
+    void aVersionInFlightStaysIfItsSuccessorIsCancelledOrRedriven() {
+        SeedSweep.run(
+                LongStream.of(26_123_116_350_382L, 26_123_116_350_396L), seed -> assertNoBreach(seed, new Coverage()));
+    }
+
     /** The rules of release 0.3.0 still run at its level, so they show that the checks can fail. */
     @Test
     @Tag("slow")

@@ -27,6 +27,9 @@ final class Job {
     /** The rule that forbids it. */
     Rule forbiddenBy = Rule.NOTHING_BEGINS_WRONGLY;
 
+    /** The latest version of its key, if that is another one. */
+    Job successor;
+
     boolean isDone;
     boolean isAcknowledged;
 

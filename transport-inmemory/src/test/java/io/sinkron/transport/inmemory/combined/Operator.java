@@ -135,6 +135,19 @@ final class Operator {
         if (!job.id.isEmpty() && shop.ask(job.queue, queue -> queue.cancel(job.id))) {
             job.mayBeGone = true;
             job.forbid(Rule.NOTHING_BEGINS_WRONGLY, shop.now());
+            withdrawn(job);
+        }
+    }
+
+    /** Without its successor, a version that a consumer still has is the last one of its key, and stays. */
+    private void withdrawn(Job version) {
+        for (Job earlier : shop.jobs) {
+            if (version.equals(earlier.successor)
+                    && earlier.forbiddenBy == Rule.OLD_VERSIONS_ARE_REPLACED
+                    && earlier.forbiddenSince != null
+                    && !shop.hasPassed(earlier.forbiddenSince, Shop.ON_THE_WAY)) {
+                earlier.forbiddenSince = null;
+            }
         }
     }
 
@@ -259,6 +272,9 @@ final class Operator {
         // A consumer may reserve a message or give it back between two looks.
         Stream.of(MessageState.READY, MessageState.IN_FLIGHT, MessageState.READY)
                 .forEach(state -> left.removeAll(jobsIn(from, state)));
+        if (count > 0) {
+            left.forEach(this::withdrawn);
+        }
         left.removeIf(job -> job.begins != begins.get(job.number));
         if (count > 0 && !expiring.contains(from)) {
             left.forEach(job -> job.redrivenTo = to);

@@ -93,6 +93,7 @@ final class Senders {
             for (Job replaced : earlier) {
                 replaced.forbid(Rule.OLD_VERSIONS_ARE_REPLACED, shop.now());
                 replaced.mayBeGone = true;
+                replaced.successor = job;
             }
         }
     }
