@@ -39,8 +39,8 @@ final class Overload {
     private final OverloadTarget target;
     private final AtomicLong good = new AtomicLong();
     private final AtomicLong quietGood = new AtomicLong();
+    private final AtomicLong quietMade = new AtomicLong();
     private long made;
-    private long quietMade;
 
     record Subject(String name, String title, Starter starter) {}
 
@@ -93,7 +93,7 @@ final class Overload {
         }
         chart.add(title + " (" + capacity.text() + ")", curve);
         Thread.sleep(OverloadTarget.TIMEOUT.toMillis());
-        Figure failed = Figure.of(100.0 * (double) (quietMade - quietGood.get()) / (double) quietMade, "%");
+        Figure failed = Figure.of(100.0 * (double) (quietMade.get() - quietGood.get()) / (double) quietMade.get(), "%");
         String what = title + ": failed lock calls of a quiet client";
         marks.add(
                 hasMarks
@@ -146,8 +146,7 @@ final class Overload {
         if (due - System.nanoTime() > 0) {
             return calls;
         }
-        quietMade++;
-        var unused = counted(target.lock(QUIET_CLIENT, -quietMade), due, quietGood);
+        var unused = counted(target.lock(QUIET_CLIENT, -quietMade.incrementAndGet()), due, quietGood);
         return calls + 1;
     }
 
