@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -126,6 +127,7 @@ class CacheBurstTest {
 
     @ParameterizedTest
     @CsvSource({"170, 20", "250, 20", "250, 3"})
+    @Tag("slow")
     void callersWithATightTimeoutRecoverFromAPause(int timeoutMillis, long firstHopMillis) {
         int client = cluster.addClient();
         CoherentCache<String, String> cache = open(client);

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -105,6 +106,7 @@ class TakeoverTest {
     }
 
     @Test
+    @Tag("slow")
     void aRestartedMemberServesLocksAndClientsDuringTheWaitButIsNotReady() {
         crashBesideALaggingMember(12);
         five.pass(ofSeconds(2));
@@ -190,6 +192,7 @@ class TakeoverTest {
 
     @ParameterizedTest
     @ValueSource(ints = {5, 60})
+    @Tag("slow")
     void aLaggingMemberThatStopsSavesWithinItsPatienceAndReportsTheRest(int patienceSeconds) {
         start(Memory.REPLICATED, Durability.WRITE_BACK);
         writes.run(SLOW, 8, 10);
