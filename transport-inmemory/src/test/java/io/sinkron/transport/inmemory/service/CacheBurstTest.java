@@ -70,7 +70,7 @@ class CacheBurstTest {
         cluster.network().quality(new LinkQuality(5_000_000, 0, 0, 0, 0, 0, 0));
         List<CompletableFuture<Long>> puts = new ArrayList<>();
         cluster.run(client, () -> IntStream.range(0, 100).forEach(round -> puts.addAll(burst(cache, 50))));
-        cluster.pass(ofMillis(5_000));
+        cluster.pass(CallOptions.DEFAULT.timeout());
 
         assertTrue(puts.stream().allMatch(put -> put.getNow(0L) > 0));
     }
