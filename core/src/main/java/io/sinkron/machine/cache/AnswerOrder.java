@@ -14,8 +14,11 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class AnswerOrder {
-    /** With up to this many busy lines, repeating every unanswered message is cheap, and repairs a loss soonest. */
-    private static final int FEW_LINES = 32;
+    /**
+     * With up to this many busy lines, repeating every unanswered message is cheap, and repairs a loss soonest. It must
+     * be less than the calls that an overloaded node keeps in flight, or their repetitions would sustain the overload.
+     */
+    private static final int FEW_LINES = 8;
 
     /** The same for the bytes of their values. */
     private static final long FEW_BYTES = 1 << 20;

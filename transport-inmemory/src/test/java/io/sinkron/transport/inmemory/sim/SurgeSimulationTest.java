@@ -65,6 +65,12 @@ class SurgeSimulationTest {
         check(26_123_113_420_042L);
     }
 
+    @Test
+    @Tag("slow")
+    void repeatedCacheMessagesDoNotSustainAnOverload() {
+        check(26_123_116_350_061L);
+    }
+
     private static void check(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         Work work = Work.values()[Math.floorMod(seed, Work.values().length)];
