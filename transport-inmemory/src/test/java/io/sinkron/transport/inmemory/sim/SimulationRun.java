@@ -231,7 +231,31 @@ final class SimulationRun {
 
     /** Returns whether a condition of liveness holds in time. The time begins anew after help that the manual asks for. */
     private boolean recovers(BooleanSupplier condition, long nanos) {
-        return cluster.runUntil(condition, nanos) || (introduceMovedLeader() && cluster.runUntil(condition, nanos));
+        return cluster.runUntil(condition, nanos)
+                || ((introduceMovedLeader() || introduceStrandedMembers()) && cluster.runUntil(condition, nanos));
+    }
+
+    /**
+     * Members that have moved can't find each other through a node that has lost its disk. The operator must supply
+     * their addresses (operations.md). Returns whether a member could find no other one with a log.
+     */
+    private boolean introduceStrandedMembers() {
+        List<SimulatedNode> members = nodes.stream()
+                .filter(node -> node.isUp() && raft.lastIndex(node.id()) > 0)
+                .toList();
+        boolean wasNeeded = false;
+        for (SimulatedNode node : members) {
+            List<SimulatedNode> others = members.stream()
+                    .filter(other -> !other.id().equals(node.id()))
+                    .toList();
+            if (members.size() < nodes.size()
+                    && !others.isEmpty()
+                    && others.stream().allMatch(other -> world.network().haveLostEachOther(node.id(), other.id()))) {
+                others.forEach(other -> world.network().introduce(other.id(), node.id()));
+                wasNeeded = true;
+            }
+        }
+        return wasNeeded;
     }
 
     /**
