@@ -9,6 +9,7 @@ import io.sinkron.Codec;
 import io.sinkron.FullBudget;
 import io.sinkron.Sinkron;
 import io.sinkron.UnavailableException;
+import io.sinkron.queue.QueueSettings;
 import io.sinkron.spring.OutageTest.Prices;
 import java.io.IOException;
 import java.time.Duration;
@@ -88,15 +89,22 @@ class OverloadTest {
         }
     }
 
-    @Test
-    void aCommittedMessageOutlastsAShortOverload() {
-        try (var app = Apps.start(node)) {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCommittedMessageOutlastsAShortOverload(boolean hasEarlierSendFailed) {
+        try (var app = Apps.start(node);
+                Logs logs = new Logs()) {
+            QueueSender sender = app.getBean(QueueSender.class);
+            if (hasEarlierSendFailed) {
+                node.queue("small", Codec.utf8())
+                        .configure(QueueSettings.defaults().maxLength(1));
+                commit(sender, "small");
+                commit(sender, "small");
+                assertEquals(1, logs.with("may be lost").size(), logs::toString);
+            }
             CompletableFuture<Void> full = new CompletableFuture<>();
-            CompletableFuture<Void> committed = full.thenRunAsync(
-                    () -> new TransactionTemplate(new FakeTransactions())
-                            .executeWithoutResult(
-                                    status -> app.getBean(QueueSender.class).send("orders", "paid")),
-                    task -> new Thread(task).start());
+            CompletableFuture<Void> committed =
+                    full.thenRunAsync(() -> commit(sender, "orders"), task -> new Thread(task).start());
             FullBudget.during(node, () -> {
                 full.complete(null);
                 awaitBackoff();
@@ -104,5 +112,9 @@ class OverloadTest {
             committed.join();
             assertEquals(1, node.queue("orders", Codec.utf8()).stats().enqueued());
         }
+    }
+
+    private static void commit(QueueSender sender, String queue) {
+        new TransactionTemplate(new FakeTransactions()).executeWithoutResult(status -> sender.send(queue, "paid"));
     }
 }
