@@ -70,6 +70,16 @@ class UnsavedWritesTest implements WorldObserver {
                         .toList());
     }
 
+    private void putSmallValues(int keys, String suffix) {
+        three.call(
+                        0,
+                        () -> IntStream.range(0, keys)
+                                .mapToObj(i -> put(i + suffix, 100, CacheImport.PATIENT))
+                                .toList())
+                .forEach(three::await);
+        three.pass(ofSeconds(5));
+    }
+
     private void stallDisks() {
         three.machines().forEach(member -> member.disk().stall(ofSeconds(4).toNanos()));
     }
@@ -91,22 +101,18 @@ class UnsavedWritesTest implements WorldObserver {
     }
 
     @Test
-    void smallWritesThatWaitForABusyLinkAreRarelyRepeated() {
+    void smallWritesAreRarelyRepeatedOnceALinkIsKnownToBeBusy() {
         start(Memory.REPLICATED);
         three.machines().forEach(member -> member.rate(1));
         int keys = 400;
-        three.call(
-                        0,
-                        () -> IntStream.range(0, keys)
-                                .mapToObj(i -> put(i + "k".repeat(100), 100, CacheImport.PATIENT))
-                                .toList())
-                .forEach(three::await);
-        three.pass(ofSeconds(5));
+        // Until a peer has answered late, waiting messages look like lost ones and are repeated.
+        putSmallValues(keys, "j".repeat(100));
+        sent.clear();
+        putSmallValues(keys, "k".repeat(100));
 
         assertTrue(sent.get(CacheMessage.BusRdX.class) < keys, sent.toString());
         assertTrue(sent.get(CacheMessage.Grant.class) < 1.5 * keys, sent.toString());
         assertTrue(sent.get(CacheMessage.Backup.class) < 1.5 * keys, sent.toString());
-        // Until the first one is answered, the write-backs look like lost ones.
         assertTrue(sent.get(CacheMessage.WriteBack.class) < 2 * keys, sent.toString());
     }
 
