@@ -49,6 +49,7 @@ final class AdaptiveLimit {
     private final int flights;
 
     private long periodStartNanos;
+    private long lastPeriodNanos = PERIOD_NANOS;
     private int served;
     private double latencySumNanos;
 
@@ -123,6 +124,7 @@ final class AdaptiveLimit {
                 usualNanos = Math.min(latencyNanos, exceededNanos > 0 ? usualNanos : usualNanos / SLOW_DECAY + 1e6);
             }
             periodStartNanos = now;
+            lastPeriodNanos = length;
             served = 0;
             latencySumNanos = 0;
         }
@@ -146,7 +148,10 @@ final class AdaptiveLimit {
         boolean isBacklog = open >= MIN_BACKLOG && open > peakPerNano * HORIZON_NANOS / 2;
         // Nothing else paces acquires on their way to the log, so the rest of a backlog must not leave all at once.
         if (isLate && (isBacklog || (hasWaiting && isOfAcquires))) {
-            return HEADROOM + (int) busy;
+            // On a saturated link the batches grow with the limit, until three of them take longer than the timeout.
+            // A tighter bound would starve a slow disk, whose batches take equally long at any size.
+            double periodsInTime = (double) Math.max(timeoutNanos, HORIZON_NANOS) / (double) lastPeriodNanos;
+            return HEADROOM + (int) Math.min(busy, Math.max(1, periodsInTime) * peakServed);
         }
         // Writes start slowly, because each causes several messages, behind which the members' leases would wait.
         return isOfWrites ? (int) (busy + FIRST_WRITES + (double) (now - createdNanos) / 1e6) : Integer.MAX_VALUE;

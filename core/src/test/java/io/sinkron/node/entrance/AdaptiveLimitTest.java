@@ -1,0 +1,25 @@
+package io.sinkron.node.entrance;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class AdaptiveLimitTest {
+    /** The cluster answers batches of 100 calls, and no call has timed out yet. */
+    @ParameterizedTest
+    @CsvSource({"1600, 5000, 304", "500, 400, 304", "2500, 5000, 204", "8000, 5000, 104", "8000, 30000, 304"})
+    void fewerBatchesAreInFlightIfThreeWouldExceedTheTimeout(long batchMillis, long timeoutMillis, int expected) {
+        AdaptiveLimit limit = new AdaptiveLimit(CallKind.SEND, 0);
+        long now = 0;
+        for (int batch = 0; batch < 3; batch++) {
+            long begun = now;
+            now += MILLISECONDS.toNanos(batchMillis);
+            for (int call = 0; call < 100; call++) {
+                limit.served(begun, begun, now);
+            }
+        }
+        assertEquals(expected, limit.calls(MILLISECONDS.toNanos(timeoutMillis), 10_000, true, now));
+    }
+}
