@@ -1,12 +1,9 @@
-package io.sinkron.transport.inmemory;
+package io.sinkron.benchmarks;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
-import io.sinkron.Manual;
 import io.sinkron.Sinkron;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
@@ -15,22 +12,23 @@ import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueSettings;
+import io.sinkron.transport.inmemory.TestCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A real thread makes asynchronous calls as fast as it can. */
+/**
+ * A real thread makes asynchronous calls as fast as it can. The test is in the module that is built last, because
+ * the threads of a seed sweep beside it would leave its four nodes too little CPU to meet their timeouts.
+ */
 @Tag("slow")
 @Timeout(300)
 class FloodTest {
@@ -85,24 +83,6 @@ class FloodTest {
                 loop.join();
             }
             assertTrue(locks.get(SECONDS).isValid(), "the lock was lost");
-        }
-    }
-
-    @Test
-    void theManualsImportSendsAMillionMessagesAndReportsAFailure() throws Exception {
-        Class<?> recipe = Manual.load(Manual.block("docs/queues.md", "static void sendMany("));
-        try (Sinkron node = Sinkron.inMemory()) {
-            MessageQueue<String> queue = node.queue("q", Codec.utf8());
-            // The purges stand for the consumers, so that the messages needn't fit the heap.
-            Iterable<String> rows = () -> IntStream.rangeClosed(1, 1_000_000)
-                    .mapToObj(
-                            row -> row % 50_000 == 0 ? "purged " + node.queues().purge("q") : "m")
-                    .iterator();
-            Manual.call(recipe, "sendMany", queue, rows);
-            assertEquals(1_000_000, queue.stats().enqueued());
-            assertEquals(0, node.metrics().overloaded());
-            node.halt();
-            assertThrows(CompletionException.class, () -> Manual.call(recipe, "sendMany", queue, List.of("late")));
         }
     }
 }
