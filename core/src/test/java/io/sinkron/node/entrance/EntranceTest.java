@@ -96,6 +96,26 @@ class EntranceTest {
     }
 
     @Test
+    void largeWritesWaitWhileSixteenMebibytesAreInFlight() {
+        Bytes value = Bytes.utf8("x".repeat(1 << 19));
+        for (int i = 0; i < 50; i++) {
+            Bytes key = Bytes.utf8("k" + i);
+            entrance.enter(cache(new CacheRequest.Put(key, value, -1, 0, Durability.BACKED_UP, Optional.empty()), 5));
+        }
+        assertEquals(32, begun.size());
+        run(1, 0, 100);
+        assertEquals(50, count(CacheAnswer.Awaited.class));
+    }
+
+    @Test
+    void aHotKeyMayUseThreeQuartersOfTheRoom() {
+        for (int i = 0; i < MAX_FLYING; i++) {
+            entrance.enter(put("hot", 5));
+        }
+        assertEquals(256 * 3 / 4, begun.size());
+    }
+
+    @Test
     void aSlowSpellRefusesNothing() {
         run(4, 500, 50);
         run(2, 500, 5_000);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.NodeId;
+import io.sinkron.machine.client.ClientLimits;
 import io.sinkron.machine.client.ClientRequest;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueRequest;
@@ -42,6 +43,18 @@ class ClientSharesTest {
         assertEquals(
                 Optional.empty(),
                 load.refusal(first, new ClientRequest.ReadLocks(new LockCommand.ReadLock("l"), false)));
+    }
+
+    @Test
+    void aClientAtItsLimitOfCallsMayStillAcknowledge() {
+        for (long id = 0; id < 2 * ClientLimits.OPEN_CALLS; id++) {
+            ServedClient.OpenCall call = new ServedClient.OpenCall(first, id, id, 1, false, false, false);
+            first.calls.put(id, call);
+            load.opened(call);
+        }
+        assertTrue(load.refusal(first, OF_QUEUE).isPresent());
+        QueueRequest ack = new QueueRequest.Operate(new QueueOp.Ack(List.of("receipt")));
+        assertEquals(Optional.empty(), load.refusal(first, new ClientRequest.ToQueue("q", ack)));
     }
 
     @Test
