@@ -357,6 +357,7 @@ class CacheCallsTest {
         cache.put("other", "v");
         Rule claims = node.holdCalls(Claim.class);
         CompletableFuture<?> first = cache.getAsync("k", DEFAULT);
+        claims.awaitUse();
         CompletableFuture<Optional<CacheEntry<String>>> joined = cache.getAsync("k", DEFAULT);
         node.pass(100);
         assertEquals(1, node.calls(Claim.class).size());

@@ -464,7 +464,7 @@ class ConsumerLoopTest {
             send(100);
         }
         queue.subscribe(this::note);
-        node.pass(5_000);
+        node.pass(4_000); // less than the timeout of the held call, which would otherwise be repeated
         assertEquals(1, node.calls(Ack.class).size());
         assertTrue(begun.size() >= 1_000 && begun.size() < 1_600, () -> begun.size() + " handled");
         late.end();
