@@ -23,6 +23,7 @@ import java.util.function.Predicate;
 final class CoreProbe {
     private static final long MILLI = 1_000_000;
     private static final long TIMEOUT_NANOS = 2_000 * MILLI;
+    private static final int CACHE_STEP = 2;
 
     private record Step(Environment.Request request, Predicate<Answer> success) {}
 
@@ -60,6 +61,11 @@ final class CoreProbe {
 
     void start() {
         environment.call(node, timeoutNanos, steps.get(done).request, this::answered);
+    }
+
+    /** Whether it is stuck at its cache write, with a timeout that is too short for a write of this duration. */
+    boolean cannotAwaitAWriteOf(long nanos) {
+        return done == CACHE_STEP && timeoutNanos <= nanos;
     }
 
     /** Gives the following calls ten seconds. */

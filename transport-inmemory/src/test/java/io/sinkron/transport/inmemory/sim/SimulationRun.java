@@ -339,6 +339,10 @@ final class SimulationRun {
             recorder.marks().reached("probes queued behind a slow leader's full window");
             probes.forEach(CoreProbe::waitLonger);
             isServed = recovers(areDone, nanos);
+        } else if (!isServed
+                && probes.stream().allMatch(probe -> probe.isDone() || probe.cannotAwaitAWriteOf(slowWriteNanos()))) {
+            probes.forEach(CoreProbe::waitLonger);
+            isServed = recovers(areDone, nanos);
         }
         if (!isServed) {
             throw new Violation(
@@ -359,6 +363,21 @@ final class SimulationRun {
                 .filter(status ->
                         status.role() == Role.LEADER && raft.lastIndex(node.id()) - status.commitIndex() > window)
                 .isPresent();
+    }
+
+    /**
+     * Returns the network delay of a cache write whose home is the slowest member: a round trip to the home, and one
+     * from there to the second slowest. Only members that hold a lease count, because the others must leave the view.
+     */
+    private long slowWriteNanos() {
+        List<Long> delays = nodes.stream()
+                .filter(node -> node.machine()
+                        .filter(machine -> machine.status().leaseEndNanos() - node.localNanos() > 0)
+                        .isPresent())
+                .map(node -> world.network().slownessNanos(node.id()))
+                .sorted(Comparator.reverseOrder())
+                .toList();
+        return delays.size() < 2 ? 0 : 4 * delays.get(0) + 2 * delays.get(1);
     }
 
     /** Lets the first nodes limp. If there are none, it breaks a link between followers, which must both go on serving. */

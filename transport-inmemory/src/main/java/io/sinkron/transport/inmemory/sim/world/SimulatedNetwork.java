@@ -216,6 +216,11 @@ public final class SimulatedNetwork {
         slowNodes.put(node, extraNanos);
     }
 
+    /** Returns the delay that {@link #slow(NodeId, long)} has set. */
+    public long slownessNanos(NodeId node) {
+        return slowNodes.getOrDefault(node, 0L);
+    }
+
     /** Loses this share of the packets that a node sends or receives, which TCP then repeats; 0 for no more. */
     public void lossy(NodeId node, double probability) {
         lossyNodes.put(node, probability);
