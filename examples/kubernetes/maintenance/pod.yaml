@@ -17,7 +17,7 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: sinkron
-      image: sinkron:0.8.0
+      image: sinkron:0.9.0
       imagePullPolicy: IfNotPresent
       command: [sleep, infinity]
       env:
