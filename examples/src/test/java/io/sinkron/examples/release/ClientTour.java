@@ -23,8 +23,9 @@ import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Two clients use every service and every kind of message between a client and its member. The program uses only the
- * API of the latest release, so it runs with that release's jar too. The argument is a member's address.
+ * Two clients use every service and every kind of message between a client and its member. The arguments are a
+ * member's address and a feature level. The program uses only the API up to that level, so it runs with the jars of
+ * earlier releases too.
  */
 final class ClientTour {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -32,15 +33,16 @@ final class ClientTour {
     private ClientTour() {}
 
     public static void main(String[] arguments) throws Exception {
+        int level = Integer.parseInt(arguments[1]);
         try (Sinkron first = connect(arguments[0]);
                 Sinkron second = connect(arguments[0])) {
             Properties facts = new Properties();
-            new Contents(first, "tour", facts).write();
+            new Contents(first, "tour", facts).write(level);
             new Contents(second, "tour", facts).check();
             waitForALock(first, second);
             consume(first, second);
             shareAKey(first, second);
-            if (first.cluster().status().level() >= 5) {
+            if (level >= 5) {
                 meetTheQueueRulesOfLevelFive(first);
             }
             System.out.println("level " + first.cluster().status().level() + " by "

@@ -60,7 +60,7 @@ final class Contents {
             .maxLength(1_000)
             .retention(Duration.ofDays(20));
     private static final QueueSettings WINDOW = SETTINGS.deduplicationWindow(Duration.ofDays(3));
-    private static final QueueSettings BOUNDED = SETTINGS.maxBytes(10_000);
+    private static final long MAX_BYTES = 10_000;
 
     private final Sinkron node;
     private final String prefix;
@@ -74,22 +74,27 @@ final class Contents {
     }
 
     void write() throws Exception {
+        write(node.cluster().status().level());
+    }
+
+    /** Writes the contents up to a feature level, with only the API of the release that introduced that level. */
+    void write(int level) throws Exception {
         writeLocks();
         writeQueues();
         writeCaches();
-        if (node.cluster().status().level() >= FeatureLevel.V2) {
+        if (level >= FeatureLevel.V2) {
             writeSecondLevel();
         }
-        if (node.cluster().status().level() >= FeatureLevel.V3) {
+        if (level >= FeatureLevel.V3) {
             writeThirdLevel();
         }
-        if (node.cluster().status().level() >= FeatureLevel.V4) {
+        if (level >= FeatureLevel.V4) {
             writeFourthLevel();
         }
-        if (node.cluster().status().level() >= FeatureLevel.V5) {
+        if (level >= FeatureLevel.V5) {
             writeFifthLevel();
         }
-        if (node.cluster().status().level() >= FeatureLevel.V6) {
+        if (level >= FeatureLevel.V6) {
             writeSixthLevel();
         }
     }
@@ -300,7 +305,7 @@ final class Contents {
         acquire("first", LockRequest.exclusive(prefix + "labelled").label("the importer"), OPTIONS);
 
         MessageQueue<String> waiting = queue("waiting");
-        waiting.configure(BOUNDED);
+        waiting.configure(SETTINGS.maxBytes(MAX_BYTES));
         note("postponed", waiting.send(Message.of("postponed").group("g")));
         waiting.send(Message.of("after it").group("g"));
         waiting.receive(1, Duration.ofSeconds(30)).get(0).postpone(Duration.ofDays(10));
@@ -321,7 +326,7 @@ final class Contents {
         assertTrue(timeout.contains("the importer"), timeout);
 
         MessageQueue<String> waiting = queue("waiting");
-        assertEquals(BOUNDED, waiting.stats().settings());
+        assertEquals(SETTINGS.maxBytes(MAX_BYTES), waiting.stats().settings());
         assertThrows(QueueFullException.class, () -> waiting.send("x".repeat(9_500)));
         assertEquals(List.of(), waiting.receive(1, Duration.ZERO));
         assertTrue(waiting.reschedule(fact("postponed"), Duration.ZERO));

@@ -19,8 +19,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Clients and members of neighbouring releases work together, each as a process with its own release's code. */
+/** Clients and members of different releases work together, each as a process with its own release's code. */
 @Tag("slow")
 @Tag("compatibility")
 class MixedClientsTest {
@@ -30,28 +32,30 @@ class MixedClientsTest {
     @TempDir
     private Path folder;
 
-    @Test
-    void releasedClientsWorkWithPresentMembers() throws Exception {
-        String jar = Release.LATEST.jar();
+    /** The first release had no clients. */
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "V0_1_0")
+    void releasedClientsWorkWithPresentMembers(Release release) throws Exception {
+        String jar = release.jar();
         assertEquals(
                 "level " + FeatureLevel.HIGHEST + " by " + jar,
-                tour(Program.PRESENT, jar + File.pathSeparator + PRESENT_CLASSES));
+                tour(Program.PRESENT, jar + File.pathSeparator + PRESENT_CLASSES, release.level()));
     }
 
     @Test
     void presentClientsWorkWithReleasedMembers() throws Exception {
-        String result = tour(Release.LATEST.code(), PRESENT_CLASSES);
+        String result = tour(Release.LATEST.code(), PRESENT_CLASSES, Release.LATEST.level());
         assertTrue(result.startsWith("level " + Release.LATEST.level() + " by "), result);
     }
 
     @Test
     void presentClientsWorkWithMembersOfTheFormerClientVersion() throws Exception {
-        String result = tour(Release.V0_4_0.code(), PRESENT_CLASSES);
+        String result = tour(Release.V0_4_0.code(), PRESENT_CLASSES, Release.V0_4_0.level());
         assertTrue(result.startsWith("level " + Release.V0_4_0.level() + " by "), result);
     }
 
     /** Returns the last line of a {@link ClientTour}, which names the cluster's level and the clients' code. */
-    private String tour(List<String> member, String clientClasses) throws Exception {
+    private String tour(List<String> member, String clientClasses, int level) throws Exception {
         List<Integer> ports = LocalNodes.freePorts(2);
         String address = "127.0.0.1:" + ports.get(0);
         String[] options = {
@@ -68,9 +72,9 @@ class MixedClientsTest {
         List<String> client = List.of("-cp", clientClasses, ClientTour.class.getName());
         try (Program server = Program.start(List.of(), member, Map.of(), options)) {
             server.awaitLine(line -> line.startsWith("ready "), PATIENCE);
-            try (Program tour = Program.start(List.of(), client, Map.of(), address)) {
+            try (Program tour = Program.start(List.of(), client, Map.of(), address, String.valueOf(level))) {
                 assertEquals(0, tour.await(PATIENCE), () -> String.join("\n", tour.err()) + server.out());
-                discardRedriven(address);
+                discardRedriven(address, level);
                 return tour.out().stream()
                         .filter(line -> line.startsWith("level "))
                         .findFirst()
@@ -80,12 +84,12 @@ class MixedClientsTest {
     }
 
     /** A member that can't read the request would close the connection, so the client must refuse it by itself. */
-    private static void discardRedriven(String address) throws Exception {
+    private static void discardRedriven(String address, int level) throws Exception {
         PurgeOptions discard = PurgeOptions.defaults().discardRedriven(true);
         try (Sinkron client = ClientTour.connect(address)) {
-            if (client.cluster().status().level() >= FeatureLevel.V5) {
+            if (level >= FeatureLevel.V5) {
                 assertEquals(1, client.queues().purge("source", discard));
-            } else {
+            } else if (client.cluster().status().level() < FeatureLevel.V5) {
                 Exception refused = assertThrows(
                         BadRequestException.class, () -> client.queues().purge("large", discard));
                 assertTrue(refused.getMessage().contains("discardRedriven needs version 4"), refused.getMessage());
