@@ -45,7 +45,7 @@ class RollingUpgradeTest {
 
     @Test
     @Tag("long")
-    void nothingIsLostWhenTheFeatureLevelRises() throws Exception {
+    void nothingIsLostWhenAFeatureLevelIsSkipped() throws Exception {
         rollOutTwice(Release.V0_6_0, List.of());
     }
 
