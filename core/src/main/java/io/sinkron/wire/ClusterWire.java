@@ -331,17 +331,20 @@ public final class ClusterWire {
     }
 
     /** Writes a table. */
-    public static void writeSnapshot(WireWriter out, ViewTable.Snapshot snapshot) {
+    public static void writeSnapshot(WireWriter out, ViewTable.Snapshot snapshot, int level) {
         writeView(out, snapshot.current());
         writeView(out, snapshot.active());
         out.count(snapshot.known().size());
         for (ViewTable.Known known : snapshot.known()) {
             out.node(known.node()).varint(known.incarnation());
         }
+        if (level >= FeatureLevel.V7) {
+            out.varint(snapshot.outdatedBelow());
+        }
     }
 
     /** Reads a table. */
-    public static ViewTable.Snapshot readSnapshot(WireReader in) throws MalformedMessageException {
+    public static ViewTable.Snapshot readSnapshot(WireReader in, int level) throws MalformedMessageException {
         View current = readView(in);
         View active = readView(in);
         int count = in.count(MIN_KNOWN_BYTES);
@@ -352,7 +355,7 @@ public final class ClusterWire {
             known.add(new ViewTable.Known(node, natural(in, "incarnation")));
             last = node;
         }
-        return new ViewTable.Snapshot(current, active, known);
+        return new ViewTable.Snapshot(current, active, known, level < FeatureLevel.V7 ? 0 : natural(in, "version"));
     }
 
     static void writeView(WireWriter out, View view) {

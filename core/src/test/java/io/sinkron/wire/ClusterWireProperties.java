@@ -9,6 +9,7 @@ import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.View;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cluster.ClusterCommand;
 import io.sinkron.machine.cluster.ClusterCommand.ActivateView;
 import io.sinkron.machine.cluster.ClusterCommand.PrepareView;
@@ -210,7 +211,8 @@ class ClusterWireProperties {
                 .map(list -> list.stream()
                         .sorted((a, b) -> a.node().compareTo(b.node()))
                         .toList());
-        return Combinators.combine(views, views, known).as(ViewTable.Snapshot::new);
+        return Combinators.combine(views, views, known, Arbitraries.longs().greaterOrEqual(0))
+                .as(ViewTable.Snapshot::new);
     }
 
     private static Arbitrary<Member> members() {
@@ -277,7 +279,7 @@ class ClusterWireProperties {
     private static byte[] encode(ViewTable.Snapshot table) {
         WireWriter out = new WireWriter();
         out.u8(SNAPSHOT);
-        ClusterWire.writeSnapshot(out, table);
+        ClusterWire.writeSnapshot(out, table, FeatureLevel.HIGHEST);
         return out.toByteArray();
     }
 
@@ -298,7 +300,7 @@ class ClusterWireProperties {
     private static ViewTable.Snapshot decodeTable(byte[] bytes) throws MalformedMessageException {
         WireReader in = new WireReader(Bytes.wrap(bytes));
         assertEquals(SNAPSHOT, in.u8());
-        ViewTable.Snapshot table = ClusterWire.readSnapshot(in);
+        ViewTable.Snapshot table = ClusterWire.readSnapshot(in, FeatureLevel.HIGHEST);
         in.end();
         return table;
     }

@@ -379,7 +379,7 @@ final class Auditor {
                     context.isServing,
                     WriteRules.isPresent(line.value, context.clusterMillis()),
                     line.value.version(),
-                    hash(line.value),
+                    hash(line.value, context),
                     line.grantEpoch,
                     line.grantTxn);
         }
@@ -387,7 +387,14 @@ final class Auditor {
         /** Returns main memory's value in the form of a node's copy. */
         static AuditedCopy copy(MemoryValue stored, Context context) {
             boolean isPresent = WriteRules.isPresent(stored, context.clusterMillis());
-            return new AuditedCopy(LineState.S, false, true, isPresent, stored.version(), hash(stored), 0, 0);
+            return new AuditedCopy(LineState.S, false, true, isPresent, stored.version(), hash(stored, context), 0, 0);
+        }
+
+        /** Leaves out an expiry that {@link OutdatedValues} may have changed in some copies. */
+        private static long hash(MemoryValue value, Context context) {
+            return value.version() < context.outdatedBelow
+                    ? XxHash64.hash(value.value().array(), value.deleted() ? 1 : 0)
+                    : hash(value);
         }
 
         /** Returns a hash of a value as readers see it, the same in every JVM. */

@@ -9,6 +9,7 @@ import io.sinkron.cluster.View;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.common.Timers;
 import io.sinkron.spi.MemoryOp;
+import io.sinkron.spi.MemoryValue;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -56,6 +57,11 @@ final class Context {
 
     /** The cluster's time stands still at this value after it was corrected downwards. */
     long floorMillis;
+
+    /** Loaded values below this version are outdated in the installed view: see {@link OutdatedValues}. */
+    long outdatedBelow;
+    /** See {@link CacheNode#mayBackUp}. */
+    boolean mayBackUp = true;
 
     private boolean isClockSet;
 
@@ -226,6 +232,12 @@ final class Context {
         sealed interface MemoryUse {
             /** The home reads a line for a transaction. */
             record Fetch(long epoch, Bytes key, long txn) implements MemoryUse {}
+
+            /** The home reads the descriptor of a cache, to learn whether it keeps a loaded value that is outdated. */
+            record Describe(Fetch read, MemoryValue value) implements MemoryUse {}
+
+            /** A writer stores a value that has lost its backup, before it installs the view after this epoch. */
+            record Secure(long epoch, Bytes key, long version) implements MemoryUse {}
 
             /** The home stores dirty data of a node. */
             record Store(long epoch, Bytes key, NodeId from, long version) implements MemoryUse {}

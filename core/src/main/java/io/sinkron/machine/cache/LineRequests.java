@@ -73,9 +73,10 @@ final class LineRequests {
 
     private void keepTimers(Line line, Work work) {
         boolean isOutstanding = line.state.isRequesting() || dirty.isOutstanding(line, work);
-        if (isOutstanding && context.placement != null && work.retry == null) {
+        boolean isExposed = dirty.exposed.contains(line);
+        if ((isExposed || (isOutstanding && context.placement != null)) && work.retry == null) {
             work.retry = context.timers.schedule(context.retryAt(), () -> retry(line));
-        } else if (!isOutstanding && work.retry != null) {
+        } else if (!isOutstanding && !isExposed && work.retry != null) {
             context.timers.cancel(work.retry);
             work.retry = null;
         }

@@ -20,6 +20,9 @@ import java.util.Optional;
  * the owner.
  */
 final class WriteRules {
+    /** The expiry of an outdated value. Main memory has the value without it, so a removal must still overwrite it. */
+    static final long DISCARDED_MILLIS = 1;
+
     private static final String TAKEN_BACK = RecentWrites.TAKEN_BACK;
 
     private WriteRules() {}
@@ -347,6 +350,7 @@ final class WriteRules {
         MemoryValue tombstoneIfNeeded() {
             if (!isPresent
                     && !isClaim(current)
+                    && current.expiresAtMillis() != DISCARDED_MILLIS
                     && remember.filter(key -> !key.isOfClient()).isEmpty()) {
                 return null;
             }

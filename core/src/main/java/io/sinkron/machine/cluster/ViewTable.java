@@ -27,6 +27,7 @@ public final class ViewTable {
     private final TreeMap<NodeId, Long> incarnations = new TreeMap<>();
     private View current = View.EMPTY;
     private View active = View.EMPTY;
+    private long outdatedBelow;
 
     /** Creates a table before the first view. */
     public ViewTable() {}
@@ -36,6 +37,7 @@ public final class ViewTable {
         ViewTable table = new ViewTable();
         table.current = snapshot.current();
         table.active = snapshot.active();
+        table.outdatedBelow = snapshot.outdatedBelow();
         for (Known known : snapshot.known()) {
             table.incarnations.put(known.node(), known.incarnation());
         }
@@ -62,6 +64,27 @@ public final class ViewTable {
         return earlier.members().stream()
                 .filter(member -> !later.has(member.id(), member.incarnation()))
                 .toList();
+    }
+
+    /**
+     * Returns the {@linkplain #lost lost} members that had a share of the ring. Only those can have had acknowledged cache
+     * writes that weren't saved, and each such write was on two of them.
+     */
+    public static List<NodeId> lostOwners(View earlier, View later) {
+        return lost(earlier, later).stream()
+                .filter(Member::isOwner)
+                .map(Member::id)
+                .toList();
+    }
+
+    /** Returns the version below which a loaded cache value is outdated, because its removal may have been lost. */
+    public long outdatedBelow() {
+        return outdatedBelow;
+    }
+
+    /** Raises {@link #outdatedBelow}. From feature level 7 on. */
+    public void outdateBelow(long version) {
+        outdatedBelow = Math.max(outdatedBelow, version);
     }
 
     /** Applies a command; returns whether it had an effect. */
@@ -108,7 +131,7 @@ public final class ViewTable {
         for (Map.Entry<NodeId, Long> entry : incarnations.entrySet()) {
             known.add(new Known(entry.getKey(), entry.getValue()));
         }
-        return new Snapshot(current, active, known);
+        return new Snapshot(current, active, known, outdatedBelow);
     }
 
     private boolean prepare(PrepareView prepare) {
@@ -148,8 +171,9 @@ public final class ViewTable {
      * @param current the newest view
      * @param active the newest active view
      * @param known the highest incarnation of every node that was ever in a view, in order of the nodes
+     * @param outdatedBelow see {@link ViewTable#outdatedBelow()}
      */
-    public record Snapshot(View current, View active, List<Known> known) {
+    public record Snapshot(View current, View active, List<Known> known, long outdatedBelow) {
         /** Rejects missing parts and takes an immutable copy. */
         public Snapshot {
             Objects.requireNonNull(current, "current");

@@ -78,7 +78,7 @@ public final class StateImage implements ImageSink {
         ClusterWire.writeSettings(records, state.settings());
         records.varint(state.longestLeaseMillis()).varint(state.leaseChange());
         StateCodec.writeMove(records, state.move());
-        ClusterWire.writeSnapshot(records, state.view().snapshot());
+        ClusterWire.writeSnapshot(records, state.view().snapshot(), state.level());
         records.count(state.budget().members().size());
         state.budget()
                 .members()

@@ -175,7 +175,7 @@ public final class StateLoader {
         long longestLeaseMillis = in.varint("longest lease", 0, Long.MAX_VALUE);
         long leaseChange = in.varint("index of a change", 0, Long.MAX_VALUE);
         Optional<StoreMove> move = StateCodec.readMove(in);
-        ViewTable view = ViewTable.restore(ClusterWire.readSnapshot(in));
+        ViewTable view = ViewTable.restore(ClusterWire.readSnapshot(in, level));
         StateBudget budget = new StateBudget();
         for (int members = in.count(4); members > 0; members--) {
             // planted: budget-01

@@ -3,7 +3,6 @@ package io.sinkron.node.stores;
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
-import io.sinkron.cluster.Member;
 import io.sinkron.cluster.View;
 import io.sinkron.machine.cluster.ViewTable;
 import io.sinkron.node.Outputs;
@@ -26,6 +25,9 @@ final class TakeoverWatch {
     private View lastActive = View.EMPTY;
     private OptionalLong pendingSince = OptionalLong.empty();
     private @Nullable FindingCode reported;
+    private long outdatedBelow;
+    private @Nullable Finding loss;
+    private boolean isSurvivor;
 
     TakeoverWatch(NodeId self, long incarnation, long heldUpNanos, Outputs outputs) {
         this.self = self;
@@ -74,20 +76,34 @@ final class TakeoverWatch {
     }
 
     /**
-     * Warns if this view has lost two members since the last active one, because one may have held the backups of the
-     * other. A member that stops gracefully has no share by then. Only survivors warn, so a restart of the whole cluster
-     * and a restore stay silent.
+     * Notes a loss if this view has lost two owners since the last active one, because one may have held the backups of
+     * the other, or if it outdates loaded values. Only the members of that view warn, so a replay of the log is silent.
      */
-    void activated(View view, boolean hasCaches) {
-        List<NodeId> lost = ViewTable.lost(lastActive, view).stream()
-                .filter(Member::isOwner)
-                .map(Member::id)
-                .toList();
-        if (lost.size() > 1 && hasCaches && lastActive.has(self, incarnation) && view.has(self, incarnation)) {
-            outputs.happened(FindingCode.CACHE_LOST_WRITES.finding("the members " + lost + " failed together, so recent"
-                    + " cache writes and removals may be lost, unless their durability was WRITE_THROUGH"));
+    void activated(ViewTable views) {
+        List<NodeId> lost = ViewTable.lostOwners(lastActive, views.active());
+        boolean hasOutdated = lastActive.epoch() > 0 && views.outdatedBelow() > outdatedBelow;
+        if ((lost.size() > 1 || hasOutdated) && views.active().has(self, incarnation)) {
+            String cause = lost.size() > 1
+                    ? "the members " + lost + " were down together"
+                    : "the cluster was restored, or several members were down together";
+            loss = FindingCode.CACHE_LOST_WRITES.finding(cause + ", so recent cache writes and removals may be lost; "
+                    + (views.outdatedBelow() > 0
+                            ? "loaded values were discarded, except with keepLoaded"
+                            : "loaded values may be outdated too, because the feature level is below 7"));
+            isSurvivor = lastActive.has(self, incarnation);
         }
-        lastActive = view;
+        lastActive = views.active();
+        outdatedBelow = views.outdatedBelow();
+    }
+
+    /** Warns of a noted loss if the cluster has caches. A member that has just started waits until it knows that. */
+    void reportLoss(boolean hasCaches, boolean isKnown) {
+        if (loss != null && (isKnown || isSurvivor)) {
+            if (hasCaches) {
+                outputs.happened(loss);
+            }
+            loss = null;
+        }
     }
 
     /** Notes that a snapshot may have skipped views, so that the next one can't be compared with the last. */

@@ -570,7 +570,7 @@ class ViewKeeperTest {
 
     private void lead(View view, boolean active, int atMillis, Known... known) {
         View last = active ? view : View.EMPTY;
-        keeper.leaderStarted(new ViewTable.Snapshot(view, last, List.of(known)), atMillis * MS, atMillis * MS);
+        keeper.leaderStarted(new ViewTable.Snapshot(view, last, List.of(known), 0), atMillis * MS, atMillis * MS);
     }
 
     private Optional<LeaseGrant> ask(int atMillis, Member self, long installedEpoch) {

@@ -183,8 +183,8 @@ final class MemberScenarios extends ContractScenarios {
     }
 
     void aNewClusterHasTheHighestLevelAndAnUpgradeChangesNothing() {
-        assertEquals(6, any().call("GET", "/cluster").is(200).integer("feature_level"));
-        assertEquals(6, any().call("POST", "/cluster/upgrade").is(200).integer("feature_level"));
+        assertEquals(7, any().call("GET", "/cluster").is(200).integer("feature_level"));
+        assertEquals(7, any().call("POST", "/cluster/upgrade").is(200).integer("feature_level"));
     }
 
     void aBackupIsSent() {

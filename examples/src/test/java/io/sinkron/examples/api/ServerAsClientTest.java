@@ -234,7 +234,7 @@ class ServerAsClientTest {
         });
         Answer changed = ok("PUT", "/cluster/settings/maxLocks", "{'value':1234}");
         assertEquals(1234, changed.body().at("/settings/maxLocks").asLong());
-        assertEquals(6, ok("POST", "/cluster/upgrade").integer("feature_level"));
+        assertEquals(7, ok("POST", "/cluster/upgrade").integer("feature_level"));
         String learner = "{'id':'n9','address':'127.0.0.1:" + FreePorts.next() + "','http':'','voter':false}";
         assertEquals(
                 4,

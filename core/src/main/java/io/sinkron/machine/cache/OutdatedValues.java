@@ -1,0 +1,90 @@
+package io.sinkron.machine.cache;
+
+import io.sinkron.Bytes;
+import io.sinkron.common.CacheKeys;
+import io.sinkron.machine.cache.Context.Outbox.MemoryUse;
+import io.sinkron.spi.MemoryAnswer;
+import io.sinkron.spi.MemoryOp;
+import io.sinkron.spi.MemoryValue;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Filters a home's reads of main memory after writes may have been lost. A lost write may have been the removal of any
+ * loaded value below {@link Context#outdatedBelow}, so such a value is granted as an expired one, unless its cache keeps
+ * loaded values. It keeps its version and its idempotency keys, and main memory doesn't change. Machine only.
+ */
+@NullMarked
+final class OutdatedValues {
+    private final Context context;
+    private final LineTable lines;
+    private final BiConsumer<MemoryUse.Fetch, MemoryAnswer> home;
+
+    /** Creates a filter that passes each answer on to the home. */
+    OutdatedValues(Context context, LineTable lines, BiConsumer<MemoryUse.Fetch, MemoryAnswer> home) {
+        this.context = context;
+        this.lines = lines;
+        this.home = home;
+    }
+
+    /** Returns this node's copy of the descriptor of an entry's cache; null if it has none. */
+    static @Nullable Bytes localDescriptor(LineTable lines, Bytes entry) {
+        Line line = lines.get(descriptorKey(entry));
+        return line != null && line.isReadable() ? line.visible.value() : null;
+    }
+
+    private static Bytes descriptorKey(Bytes entry) {
+        return CacheKeys.generationKey(CacheKeys.region(entry));
+    }
+
+    /** Takes main memory's answer to a home's read. */
+    void fetched(MemoryUse.Fetch read, MemoryAnswer answer) {
+        if (!(answer instanceof MemoryAnswer.Fetched fetched) || fetched.value().version() >= context.outdatedBelow) {
+            home.accept(read, answer);
+            return;
+        }
+        MemoryValue old = fetched.value();
+        if (WriteRules.isClaim(old)) {
+            // A lost removal may have ended this claim, and its load would store the old row under a new version.
+            home.accept(read, withExpiry(old, 0));
+        } else if (old.deleted() || !CacheKeys.isLoaded(read.key(), old.value())) {
+            home.accept(read, answer);
+        } else {
+            findRetention(new MemoryUse.Describe(read, old));
+        }
+    }
+
+    /** Descriptors are written through, so main memory has the latest. To the home, this looks like one slow read. */
+    private void findRetention(MemoryUse.Describe use) {
+        Bytes key = use.read().key();
+        Bytes descriptor = localDescriptor(lines, key);
+        if (descriptor == null) {
+            context.outbox.memory(
+                    new MemoryOp.GetFenced(descriptorKey(key), use.read().epoch()), use);
+        } else {
+            decide(use, descriptor);
+        }
+    }
+
+    /** Takes main memory's answer to the read of a descriptor. */
+    void described(MemoryUse.Describe use, MemoryAnswer answer) {
+        if (answer instanceof MemoryAnswer.Fetched descriptor) {
+            decide(use, descriptor.value().value());
+        } else {
+            home.accept(use.read(), answer);
+        }
+    }
+
+    private void decide(MemoryUse.Describe use, Bytes descriptor) {
+        boolean isKept = Retention.of(descriptor).keepsLoaded();
+        home.accept(
+                use.read(),
+                withExpiry(use.value(), isKept ? use.value().expiresAtMillis() : WriteRules.DISCARDED_MILLIS));
+    }
+
+    private static MemoryAnswer withExpiry(MemoryValue old, long millis) {
+        return new MemoryAnswer.Fetched(
+                new MemoryValue(old.version(), old.deleted(), old.value(), millis, old.recent()));
+    }
+}
