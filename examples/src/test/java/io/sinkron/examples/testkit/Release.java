@@ -34,6 +34,11 @@ public enum Release {
         return level;
     }
 
+    /** Returns the release's commit. */
+    public String commit() {
+        return commit;
+    }
+
     /** Returns the folder with the archives of what the release stored. */
     public Path archives() {
         return Path.of("../core/src/test/resources/formats/release-" + version);
