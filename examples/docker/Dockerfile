@@ -13,6 +13,8 @@ RUN groupadd --system --gid 10001 sinkron \
  && install -d -o sinkron -g sinkron -m 0750 /var/lib/sinkron
 COPY --from=build --chown=root:root /source/examples/target/sinkron.jar /opt/sinkron/sinkron.jar
 COPY --from=build --chown=root:root /source/examples/target/sinkron /opt/sinkron/sinkron
+COPY --from=build --chown=root:root /source/LICENSE /opt/sinkron/LICENSE
+COPY --from=build --chown=root:root /source/examples/src/main/resources/META-INF/licenses /opt/sinkron/licenses
 # The class-data archive fits only the JVM and the jar that made it, so this stage makes it.
 RUN chmod 755 /opt/sinkron/sinkron && /opt/sinkron/sinkron prepare
 USER 10001:10001

@@ -22,5 +22,16 @@
       <source>../LICENSE</source>
       <fileMode>0644</fileMode>
     </file>
+    <file>
+      <source>${project.build.directory}/sinkron.cdx.json</source>
+      <fileMode>0644</fileMode>
+    </file>
   </files>
+  <fileSets>
+    <fileSet>
+      <directory>src/main/resources/META-INF/licenses</directory>
+      <outputDirectory>licenses</outputDirectory>
+      <fileMode>0644</fileMode>
+    </fileSet>
+  </fileSets>
 </assembly>
