@@ -204,6 +204,17 @@ class ClientRequestsTest {
     }
 
     @Test
+    void aBurstToManyQueuesWaitsAndLeavesRoomForOtherCalls() {
+        IntStream.range(0, 4_000).forEach(i -> member.call(60_000, STATS));
+        QueueRequest purge = new QueueRequest.Operate(new QueueOp.Purge());
+        for (int i = 0; i < 5_000; i++) {
+            assertNull(member.answer(
+                    member.call(60_000, (id, deadline) -> new Call.Queue(id, deadline, "q" + id % 1_000, purge))));
+        }
+        assertNull(member.answer(member.call(60_000, STATS)));
+    }
+
+    @Test
     void waitingReceivesLeaveAllTheRoomOfOtherCalls() {
         IntStream.range(0, 9_216).forEach(i -> member.call(60_000, RECEIVE));
         assertEquals(

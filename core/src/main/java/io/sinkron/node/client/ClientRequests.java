@@ -158,10 +158,14 @@ final class ClientRequests {
                     ? Optional.of(new Refusal.Overloaded("open receives of a client", ClientLimits.OPEN_RECEIVES))
                     : Optional.empty();
         }
-        int most = ClientLimits.OPEN_CALLS + more;
-        return held.size() + sent.size() - receives >= most
-                ? Optional.of(new Refusal.Overloaded("openCalls", most))
+        return freePlaces() + more <= 0
+                ? Optional.of(new Refusal.Overloaded("openCalls", (long) ClientLimits.OPEN_CALLS + more))
                 : Optional.empty();
+    }
+
+    /** Returns how many more ordinary requests may be opened; negative while others use their extra room. */
+    int freePlaces() {
+        return ClientLimits.OPEN_CALLS - (held.size() + sent.size() - receives);
     }
 
     private void hold(Open open) {

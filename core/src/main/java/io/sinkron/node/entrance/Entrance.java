@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The calls of one {@link CallKind} and one queue or cache form a <em>backlog</em>, whose {@link AdaptiveLimit} says
  * how many may be in flight. The others wait in <em>lanes</em>, which keep their order. A cache has a lane for each
  * key, and the lanes take turns, so that a hot key doesn't hold up the others. Other backlogs have a single lane.
+ *
+ * <p>The sends to all queues also share the node's room for open calls. A queue leaves a part of the free room to the
+ * others, so that one whose owner is down doesn't stop them.
  *
  * <p>The callers bound the number and the bytes of the waiting calls, on their own threads. Pure; only {@link
  * #refusal} is thread-safe.
@@ -63,7 +67,14 @@ public final class Entrance implements Outputs.Progress {
     private static final Refusal STALLED =
             new Refusal.Unavailable("the cluster has not answered this node's earlier calls", 500);
 
+    /** The places that sends leave to other calls. As many again are only for queues with no send in flight. */
+    private static final int SPARE_PLACES = 128;
+
+    /** One queue's sends may take this many times the places that remain free. */
+    private static final int SHARE_OF_FREE = 15;
+
     private final int maxFlying;
+    private final IntUnaryOperator freePlaces;
     private final Outputs outputs;
     private final Consumer<Call> begin;
     private final Map<Subject, Backlog> backlogs = new HashMap<>();
@@ -72,6 +83,9 @@ public final class Entrance implements Outputs.Progress {
 
     /** The backlogs that may have room for a waiting call. */
     private final Set<Backlog> due = new LinkedHashSet<>();
+
+    /** The queues that wait for a place, in order. They have no send in flight whose answer would make them due. */
+    private final Set<Backlog> unplaced = new LinkedHashSet<>();
 
     /** The limits of backlogs that have shed their last call. Without them, the next calls would all begin at once. */
     private final Map<Subject, AdaptiveLimit> resting = new HashMap<>();
@@ -82,6 +96,7 @@ public final class Entrance implements Outputs.Progress {
     /** The backlogs that take no new calls, each with the longest timeout that it refuses. Never changed in place. */
     private volatile Map<Subject, Long> crowded = Map.of();
 
+    private int flyingSends;
     private boolean isServing;
     private long now;
 
@@ -122,7 +137,7 @@ public final class Entrance implements Outputs.Progress {
         }
     }
 
-    private static final class Entry {
+    private final class Entry {
         final Call call;
         final Backlog backlog;
         final Lane lane;
@@ -146,6 +161,7 @@ public final class Entrance implements Outputs.Progress {
         void occupy(boolean isTaken) {
             int change = (isTaken ? 1 : 0) - (isFlying ? 1 : 0);
             backlog.flying += change;
+            flyingSends += backlog.subject.kind == CallKind.SEND ? change : 0;
             backlog.flyingBytes += (long) change * bytes;
             isFlying = isTaken;
         }
@@ -155,14 +171,21 @@ public final class Entrance implements Outputs.Progress {
         }
     }
 
+    /** Creates a member's entrance. Its sends may fill four backlogs, which leaves room for its clients' calls. */
+    public Entrance(int maxFlying, Outputs outputs, Consumer<Call> begin) {
+        this(maxFlying, sends -> 4 * maxFlying - sends, outputs, begin);
+    }
+
     /**
      * Creates an entrance, which must be {@linkplain Outputs#watch told} what becomes of its calls.
      *
      * @param maxFlying the most calls of one backlog in flight, below the limit at which the node refuses them
+     * @param freePlaces takes the number of sends in flight, and returns how many more calls the node accepts
      * @param begin passes a call on to its service
      */
-    public Entrance(int maxFlying, Outputs outputs, Consumer<Call> begin) {
+    public Entrance(int maxFlying, IntUnaryOperator freePlaces, Outputs outputs, Consumer<Call> begin) {
         this.maxFlying = maxFlying;
+        this.freePlaces = freePlaces;
         this.outputs = outputs;
         this.begin = begin;
     }
@@ -244,7 +267,21 @@ public final class Entrance implements Outputs.Progress {
     }
 
     private boolean hasRoom(Entry entry) {
-        return entry.backlog.flying < limit(entry) && entry.backlog.flyingBytes < MAX_FLYING_BYTES;
+        return entry.backlog.flying < limit(entry)
+                && entry.backlog.flyingBytes < MAX_FLYING_BYTES
+                && (entry.backlog.subject.kind != CallKind.SEND || hasPlace(entry.backlog));
+    }
+
+    private boolean hasPlace(Backlog queue) {
+        long free = (long) freePlaces.applyAsInt(flyingSends) - SPARE_PLACES;
+        boolean isNext = unplaced.isEmpty() || unplaced.iterator().next().equals(queue);
+        return queue.flying == 0 ? isNext && free > 0 : queue.flying < SHARE_OF_FREE * (free - SPARE_PLACES);
+    }
+
+    /** Returns the backlog whose next call may have room; null if there is none. */
+    private @Nullable Backlog nextDue() {
+        Set<Backlog> next = !unplaced.isEmpty() && hasPlace(unplaced.iterator().next()) ? unplaced : due;
+        return next.isEmpty() ? null : next.iterator().next();
     }
 
     /** Cache keys that have calls in flight leave a quarter of the room to the others. */
@@ -289,6 +326,9 @@ public final class Entrance implements Outputs.Progress {
             }
         } else {
             backlog.ready.add(lane);
+        }
+        if (backlog.flying > 0 || backlog.ready.isEmpty()) {
+            unplaced.remove(backlog);
         }
         if (!backlog.ready.isEmpty()) {
             due.add(backlog);
@@ -388,11 +428,12 @@ public final class Entrance implements Outputs.Progress {
         isServing = isNodeServing;
         for (int steps = 0, begun = 0; steps < TURN_STEPS && begun < TURN_CALLS; steps++) {
             Entry expired = deadlines.poll(now);
+            Backlog next = nextDue();
             if (expired != null) {
                 refuse(expired);
-            } else if (due.isEmpty()) {
+            } else if (next == null) {
                 break;
-            } else if (beginsNext(due.iterator().next())) {
+            } else if (beginsNext(next)) {
                 begun++;
             }
         }
@@ -417,6 +458,8 @@ public final class Entrance implements Outputs.Progress {
                 return true;
             }
             refuse(first);
+        } else if (backlog.subject.kind == CallKind.SEND && backlog.flying == 0) {
+            unplaced.add(backlog);
         }
         return false;
     }
@@ -481,6 +524,6 @@ public final class Entrance implements Outputs.Progress {
 
     /** Returns when {@link #advance} is next needed, or {@code far} if that is earlier. */
     public long deadline(long far) {
-        return deadlines.earliest((due.isEmpty() && refused.isEmpty()) || far - now < 0 ? far : now);
+        return deadlines.earliest((nextDue() == null && refused.isEmpty()) || far - now < 0 ? far : now);
     }
 }

@@ -292,6 +292,43 @@ class EntranceTest {
         assertEquals(1, answers.size());
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {10, 1_000, 6_000})
+    void aBurstToManyQueuesStaysWithinTheNodesRoomAndKeepsEachOrder(int queues) {
+        for (int i = 0; i < 12_000; i++) {
+            entrance.enter(queue("q" + i % queues, new QueueOp.Purge()));
+        }
+        entrance.cancel(5_000);
+        entrance.cancel(11_000);
+        Map<String, Long> last = new HashMap<>();
+        while (!atCluster.isEmpty()) {
+            assertTrue(atCluster.size() < 4 * MAX_FLYING);
+            Call.Queue call = (Call.Queue) atCluster.remove();
+            assertEquals(call.id(), last.merge(call.queue(), call.id(), Math::max));
+            end(call, DONE);
+            advanceWhileDue();
+        }
+        assertEquals(11_998, begun.size());
+        assertEquals(0, outputs.openCalls());
+    }
+
+    @Test
+    void queuesThatGetNoAnswersLeaveRoomForAnother() {
+        for (int i = 0; i < 12_000; i++) {
+            entrance.enter(queue("stuck" + i % 300, new QueueOp.Purge()));
+        }
+        advanceWhileDue();
+
+        assertTrue(begins(queue("healthy", new QueueOp.Purge())));
+    }
+
+    private void advanceWhileDue() {
+        for (int turns = 0; entrance.deadline(now + SECOND) == now; turns++) {
+            assertTrue(turns < 100, "the entrance spins");
+            entrance.advance(true);
+        }
+    }
+
     private boolean begins(Call call) {
         entrance.enter(call);
         entrance.advance(true);
