@@ -11,11 +11,15 @@ import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.queue.QueueSettings;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -126,6 +130,27 @@ class SinkronMetricsTest {
                 simple.find("sinkron.queue.enqueued").tag("queue", "(others)").meter());
         assertEquals(
                 3,
+                simple.get("sinkron.queue.messages")
+                        .tags("queue", "(others)", "state", "ready")
+                        .gauge()
+                        .value());
+    }
+
+    @Test
+    @Tag("slow")
+    void theBacklogIncludesTheQueuesAfterTheFirstPage() {
+        CallOptions patient = CallOptions.DEFAULT.within(Duration.ofMinutes(2));
+        IntStream.range(0, 10_000)
+                .mapToObj(i -> node.queues().configureAsync("tenant-" + i, QueueSettings.defaults(), patient))
+                .toList()
+                .forEach(CompletableFuture::join);
+        node.queue("work", Codec.utf8()).send("hello");
+        SinkronMetrics meters = new SinkronMetrics(node, Duration.ZERO);
+        meters.bindTo(simple);
+        meters.refresh().join();
+
+        assertEquals(
+                1,
                 simple.get("sinkron.queue.messages")
                         .tags("queue", "(others)", "state", "ready")
                         .gauge()
