@@ -6,6 +6,7 @@ import io.sinkron.Sinkron;
 import io.sinkron.common.Limits;
 import io.sinkron.examples.http.HttpLimits;
 import io.sinkron.examples.http.OriginCheck;
+import io.sinkron.examples.server.CacheCapacity;
 import io.sinkron.examples.server.HostPort;
 import io.sinkron.examples.server.NodeConfig;
 import io.sinkron.examples.server.Security;
@@ -141,6 +142,19 @@ final class ServerCommand implements Callable<Integer> {
     private ByteSize stateBudget = new ByteSize(Runtime.getRuntime().maxMemory() / 2);
 
     @Option(
+            names = "--cache-entries",
+            paramLabel = "N",
+            description = "How many keys this node and its clients may keep cache copies of. Default: 65536, or"
+                    + " up to 524288 at a member whose heap has room beside the state budget.")
+    private Integer cacheEntries;
+
+    @Option(
+            names = "--cache-size",
+            paramLabel = "SIZE",
+            description = "The size of those keys and their values. Default: an eighth of the heap, up to 256m.")
+    private ByteSize cacheSize = new ByteSize(CacheCapacity.DEFAULT.bytes());
+
+    @Option(
             names = "--upgrade-delay-ms",
             converter = OptionValues.Millis.class,
             paramLabel = "MS",
@@ -239,7 +253,28 @@ final class ServerCommand implements Callable<Integer> {
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), "Invalid value for option '--cluster': " + e.getMessage());
         }
-        return new NodeConfig(cluster, self, part(self), http, HttpLimits.DEFAULT, httpNames(), security());
+        NodeConfig.Part part = part(self);
+        return new NodeConfig(cluster, self, part, http, HttpLimits.DEFAULT, httpNames(), security(), cache(part));
+    }
+
+    private CacheCapacity cache(NodeConfig.Part part) {
+        long heap = Runtime.getRuntime().maxMemory();
+        requireRange("--cache-size", cacheSize.bytes(), 64 << 10, heap / 2, " bytes, half of the heap");
+        int fitting = part instanceof NodeConfig.Member member
+                ? CacheCapacity.fittingEntries(heap, member.stateBudgetBytes(), cacheSize.bytes())
+                : CacheCapacity.DEFAULT.entries();
+        int entries = cacheEntries == null ? fitting : cacheEntries;
+        requireRange("--cache-entries", entries, 1, Limits.MAX_CACHE_ENTRIES, "");
+        return new CacheCapacity(entries, cacheSize.bytes());
+    }
+
+    private void requireRange(String option, long value, long least, long most, String unit) {
+        if (value < least || value > most) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "Invalid value for option '" + option + "': " + value + " is not between " + least + " and " + most
+                            + unit);
+        }
     }
 
     private void require(Object value, String option) {

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
  * @param limits of its HTTP API; the process's limit of open files may allow fewer connections
  * @param httpNames host names under which its HTTP API is reached, beside those in the addresses above
  * @param security TLS and tokens
+ * @param cache the limits of its local cache copies
  */
 public record NodeConfig(
         String cluster,
@@ -32,7 +33,8 @@ public record NodeConfig(
         HostPort http,
         HttpLimits limits,
         Set<String> httpNames,
-        Security security) {
+        Security security,
+        CacheCapacity cache) {
     /** The name of a cluster that is given none. */
     public static final String DEFAULT_CLUSTER = "sinkron";
 
@@ -46,6 +48,18 @@ public record NodeConfig(
         if (part instanceof Member member && !member.joins && !member.peers.containsKey(id)) {
             throw new IllegalArgumentException("the node '" + id + "' is not among the peers " + member.peers.keySet());
         }
+    }
+
+    /** Creates a configuration with the library's cache capacity. */
+    public NodeConfig(
+            String cluster,
+            NodeId id,
+            Part part,
+            HostPort http,
+            HttpLimits limits,
+            Set<String> httpNames,
+            Security security) {
+        this(cluster, id, part, http, limits, httpNames, security, CacheCapacity.DEFAULT);
     }
 
     /** The part of a node in its cluster. */

@@ -122,6 +122,7 @@ public final class ServerNode implements AutoCloseable {
         Sinkron client = Sinkron.client()
                 .cluster(config.cluster())
                 .node(config.id().value())
+                .cacheCapacity(config.cache().entries(), config.cache().bytes())
                 .servers(config.part().addresses().stream()
                         .map(HostPort::toString)
                         .toList())
@@ -143,6 +144,7 @@ public final class ServerNode implements AutoCloseable {
                 .cluster(config.cluster())
                 .node(config.id().value())
                 .dataDirectory(member.dataDirectory())
+                .cacheCapacity(config.cache().entries(), config.cache().bytes())
                 .stateBudget(member.stateBudgetBytes())
                 .metadata(Map.of(
                         Api.HTTP_ADDRESS, member.reachable(config.id(), http).toString()));
