@@ -118,8 +118,20 @@ public record Metrics(
      * @param connected how many clients this member serves now; 0 at a client
      * @param dropped how many clients this member has dropped, because they were silent, broke the protocol, or were too many
      * @param moves how often this client has left or lost its member; 0 at a member
+     * @param displacedCopies how many cache copies this member has taken from its clients because of its own limits
      */
-    public record Clients(int connected, long dropped, long moves) {}
+    public record Clients(int connected, long dropped, long moves, long displacedCopies) {
+        /**
+         * Creates counters without displaced copies.
+         *
+         * @param connected how many clients this member serves now
+         * @param dropped how many clients this member has dropped
+         * @param moves how often this client has left or lost its member
+         */
+        public Clients(int connected, long dropped, long moves) {
+            this(connected, dropped, moves, 0);
+        }
+    }
 
     /**
      * Counters of a node's caches, all together. A line is a copy of an entry. The last three are of audits, which

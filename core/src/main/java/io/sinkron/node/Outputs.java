@@ -115,6 +115,8 @@ public final class Outputs {
             progress.ifPresent(watcher -> watcher.computes(compute.call()));
             add(new NodeEffect.Compute(
                     compute.call(), compute.run(), compute.function(), compute.present(), compute.clusterMillis()));
+        } else if (effect instanceof CacheEffect.Report report) {
+            happened(report.finding());
         } else if (effect instanceof CacheEffect.Invalidated line) {
             publish(new NodeEvent.LineInvalidated(line.key()));
         } else if (effect instanceof CacheEffect.Changed change) {

@@ -120,7 +120,7 @@ public final class Meters {
                         lines.audited(),
                         lines.inconclusive(),
                         lines.violations()),
-                new Metrics.Clients(clients, clientsDropped.sum(), membersLeft.sum()),
+                new Metrics.Clients(clients, clientsDropped.sum(), membersLeft.sum(), lines.displaced()),
                 overloaded.sum());
     }
 }

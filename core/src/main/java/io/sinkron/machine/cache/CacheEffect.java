@@ -2,6 +2,7 @@ package io.sinkron.machine.cache;
 
 import io.sinkron.Answer;
 import io.sinkron.Bytes;
+import io.sinkron.Finding;
 import io.sinkron.NodeId;
 import io.sinkron.cache.CacheEvent.ChangeKind;
 import io.sinkron.machine.cache.CacheMessage.AuditedCopy;
@@ -56,6 +57,9 @@ public sealed interface CacheEffect {
         /** In place of a version: the listeners of the key's cache have missed changes. */
         public static final long DROPPED = 0;
     }
+
+    /** Lists a finding for some minutes. */
+    record Report(Finding finding) implements CacheEffect {}
 
     /** A line of this node was invalidated by another node's write. */
     record Invalidated(Bytes key) implements CacheEffect {}

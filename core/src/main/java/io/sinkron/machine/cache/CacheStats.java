@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.LongAdder;
  * @param inconclusive audits that ended without a result: the line was requested, a node didn't answer, or the view
  *     changed
  * @param violations audits that found a line incoherent; any value except 0 is a defect
+ * @param displaced copies that were recalled from clients to make room; counted only in the unnamed region
  */
 public record CacheStats(
         long capacity,
@@ -30,9 +31,10 @@ public record CacheStats(
         long bytes,
         long audited,
         long inconclusive,
-        long violations) {
+        long violations,
+        long displaced) {
     /** Statistics of an unknown region: all zero. */
-    static final CacheStats NONE = new CacheStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+    static final CacheStats NONE = new CacheStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
     /** Returns the sum of both. The capacity stays this one's, because regions are parts of the table. */
     CacheStats plus(CacheStats other) {
@@ -47,7 +49,8 @@ public record CacheStats(
                 bytes + other.bytes,
                 audited + other.audited,
                 inconclusive + other.inconclusive,
-                violations + other.violations);
+                violations + other.violations,
+                displaced + other.displaced);
     }
 
     /**
@@ -66,6 +69,7 @@ public record CacheStats(
         final LongAdder audited = new LongAdder();
         final LongAdder inconclusive = new LongAdder();
         final LongAdder violations = new LongAdder();
+        final LongAdder displaced = new LongAdder();
         private final AtomicLong capacity = new AtomicLong();
         private final AtomicLong size = new AtomicLong();
         private final AtomicLong bytes = new AtomicLong();
@@ -102,7 +106,8 @@ public record CacheStats(
                     bytes.getAcquire(),
                     audited.sum(),
                     inconclusive.sum(),
-                    violations.sum());
+                    violations.sum(),
+                    displaced.sum());
         }
     }
 }

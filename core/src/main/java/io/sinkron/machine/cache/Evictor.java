@@ -97,9 +97,15 @@ final class Evictor {
             if (victim == null) {
                 return false;
             }
-            evict(victim);
+            evict(victim, region.isFull() && !region.name.isEmpty() ? CopyLimit.REGION : CopyLimit.ENTRIES);
         }
         return true;
+    }
+
+    private void evict(Line victim, CopyLimit limit) {
+        victim.region.evictingFor = limit;
+        evict(victim);
+        victim.region.evictingFor = null;
     }
 
     /** Evicts a line: a clean one leaves at once, a dirty one stays until main memory has it (rule P4). */
@@ -150,7 +156,7 @@ final class Evictor {
             if (victim == null) {
                 break;
             }
-            evict(victim);
+            evict(victim, CopyLimit.BYTES);
         }
         for (Region<Line> region : capacity.takeOver()) {
             while (region.isOver()) {
@@ -158,7 +164,7 @@ final class Evictor {
                 if (victim == null) {
                     break;
                 }
-                evict(victim);
+                evict(victim, region.name.isEmpty() ? CopyLimit.BYTES : CopyLimit.REGION);
             }
             capacity.check(region);
         }

@@ -3,18 +3,23 @@ package io.sinkron.machine.cache;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.common.Timers;
+import io.sinkron.common.XxHash64;
 import io.sinkron.machine.cache.CacheMessage.Snoop;
 import io.sinkron.machine.cache.LoanMessage.Copy;
 import io.sinkron.machine.cache.LoanMessage.Recall;
 import io.sinkron.spi.MemoryValue;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
@@ -38,21 +43,42 @@ final class Loans {
      */
     static final long MAX_LEASE_NANOS = 1_000_000_000L;
 
-    /** The approximate heap of a loan. Loans may take a quarter of the table's bytes. */
-    private static final int LOAN_BYTES = 160;
+    /** The approximate heap of a lent line, without its holders. Loans may take a quarter of the table's bytes. */
+    private static final int LINE_BYTES = 112;
+
+    /** After so many recalls within a period, those that no write waits for are postponed. */
+    static final int PERIOD_RECALLS = 4_096;
+
+    static final long PERIOD_NANOS = 20_000_000L;
+
+    /** The most postponed recalls that are sent for a new view. If more remain, all copies are recalled together. */
+    static final int VIEW_RECALLS = 65_536;
 
     private final Context context;
     private final LineTable lines;
     private final Consumer<Bytes> freed;
     private final BiConsumer<NodeId, Snoop> answer;
     private final Map<Long, Borrower> borrowers = new LinkedHashMap<>();
-    /** The holders of each lent line, the line that was lent first at the beginning. */
-    private final Map<Bytes, List<Borrower>> lent = new LinkedHashMap<>();
+    /** The borrowers by their bits in {@link Lent#holders}; null where a bit is free. */
+    private final List<@Nullable Borrower> byBit = new ArrayList<>();
+    /** The lines with holders, the one that was lent first at the beginning. */
+    private final Map<Bytes, Lent> lent = new LinkedHashMap<>();
+    /** The lines that clients may still read, though they were recalled. None of them is lent meanwhile. */
+    private final Map<Bytes, Lent> recalling = new HashMap<>();
+    /**
+     * The lent lines that this member has dropped and not yet recalled. Clearing a cache would otherwise send a message
+     * for every copy in one step. Any event that must wait for such a recall begins it at once.
+     */
+    private final Set<Bytes> postponed = new LinkedHashSet<>();
 
-    private final Map<Bytes, Recalling> recalling = new HashMap<>();
+    private final DisplacedCopies displaced;
+    private Timers.@Nullable Timer<Runnable> nextPeriod;
+    private long periodStart;
+    private int periodRecalls;
     /** The number of the last loan or recall. */
     private long number;
 
+    private long lentLineBytes;
     private int lentCopies;
     private int recalledCopies;
     /** The last recall that the installed view waits for, and how many copies are missing up to it. */
@@ -64,28 +90,49 @@ final class Loans {
     /** A client's connection. */
     private static final class Borrower {
         final long client;
-        final Map<Bytes, Long> loans = new LinkedHashMap<>();
+        final int bit;
+        LoanTable<Lent> loans = new LoanTable<>();
         final ArrayDeque<Open> recalls = new ArrayDeque<>(1);
         /** When its last lease is over. */
         long until;
 
         Timers.@Nullable Timer<Runnable> timer;
 
-        Borrower(long client, long now) {
+        Borrower(long client, int bit, long now) {
             this.client = client;
+            this.bit = bit;
             this.until = now;
         }
     }
 
     /** A recall that isn't confirmed. */
-    private record Open(long number, List<Bytes> keys, long until) {}
+    private record Open(long number, List<Lent> keys, long until) {}
 
-    /** A line that clients may still read, though it was recalled. */
-    private static final class Recalling {
-        int copies;
+    /** A line that clients may read. A key has at most one, which is in {@link #lent}, {@link #recalling} or both. */
+    private static final class Lent implements LoanTable.Hashed {
+        final Bytes key;
+        final int hash;
+        /** The borrowers that have this line in their tables; meaningless once it has left {@link Loans#lent}. */
+        final BitSet holders = new BitSet();
+        /** The copies whose recall is open. */
+        int recalled;
 
         @Nullable
         Waiting snoop;
+
+        Lent(Bytes key) {
+            this.key = key;
+            this.hash = (int) XxHash64.hash(key.array(), 0);
+        }
+
+        @Override
+        public int hash() {
+            return hash;
+        }
+
+        int bytes() {
+            return LINE_BYTES + holders.size() / Byte.SIZE;
+        }
     }
 
     private record Waiting(NodeId home, Snoop snoop) {}
@@ -99,10 +146,22 @@ final class Loans {
         this.lines = lines;
         this.freed = freed;
         this.answer = answer;
+        this.displaced = new DisplacedCopies(context);
     }
 
     private Borrower borrower(long client) {
-        return borrowers.computeIfAbsent(client, id -> new Borrower(id, context.now));
+        return borrowers.computeIfAbsent(client, id -> {
+            if (byBit.size() == borrowers.size()) {
+                byBit.add(null);
+            }
+            Borrower borrower = new Borrower(id, byBit.indexOf(null), context.now);
+            byBit.set(borrower.bit, borrower);
+            return borrower;
+        });
+    }
+
+    private Borrower holder(int bit) {
+        return Objects.requireNonNull(byBit.get(bit));
     }
 
     /** Grants a lease that ends no later than this member's, and returns its duration by this member's clock. */
@@ -121,30 +180,59 @@ final class Loans {
     /** Lends a line if readers see its newest value, no write waits for it, and it has at most so many bytes. */
     Optional<Copy> lend(long client, Bytes key, int room) {
         Line line = context.isServing && !isClosed ? lines.get(key) : null;
-        long maxLoans = context.options.maxBytes() / 4 / LOAN_BYTES;
+        recallIfPostponed(key);
         if (line == null
                 || !isSettled(line)
                 || line.visible.version() != line.value.version()
                 || line.visible.value().size() > room
-                || recalling.containsKey(key)
-                || recalledCopies >= maxLoans) {
+                || recalling.containsKey(key)) {
             return Optional.empty();
         }
         Borrower borrower = borrower(client);
-        if (!borrower.loans.containsKey(key)) {
-            if (lentCopies + recalledCopies >= maxLoans) {
-                recall(lent.keySet().iterator().next());
+        Lent copies = lent.get(key);
+        if (copies == null || !copies.holders.get(borrower.bit)) {
+            if (!makeRoom()) {
                 return Optional.empty();
             }
-            lent.computeIfAbsent(line.key, first -> new ArrayList<>(1)).add(borrower);
+            lentLineBytes -= copies == null ? 0 : copies.bytes();
+            copies = lent.computeIfAbsent(line.key, Lent::new);
+            copies.holders.set(borrower.bit);
+            lentLineBytes += copies.bytes();
             lentCopies++;
         }
-        borrower.loans.put(line.key, ++number);
+        borrower.loans.put(copies, (int) ++number);
         MemoryValue value = line.visible;
         return Optional.of(new Copy(
                 key,
                 number,
                 new MemoryValue(value.version(), value.deleted(), value.value(), value.expiresAtMillis(), List.of())));
+    }
+
+    /** Returns whether another loan fits. If not, recalls the oldest line, unless open recalls will free enough. */
+    private boolean makeRoom() {
+        long most = context.options.maxBytes() / 4;
+        long lentBytes = lentLineBytes + (long) LoanTable.ENTRY_BYTES * lentCopies;
+        if (lentBytes + (long) LINE_BYTES * recalling.size() + (long) LoanTable.ENTRY_BYTES * recalledCopies < most) {
+            return true;
+        }
+        if (lentBytes > most - most / 8) {
+            Lent oldest = lent.values().iterator().next();
+            countDisplaced(oldest, CopyLimit.BYTES);
+            recall(oldest.key);
+        }
+        return false;
+    }
+
+    private void countDisplaced(Lent line, @Nullable CopyLimit limit) {
+        if (limit != null && !postponed.contains(line.key)) {
+            lines.unnamed().displaced.add(line.holders.cardinality());
+            line.holders.stream().forEach(bit -> displaced.add(holder(bit).client, line.key, limit));
+        }
+    }
+
+    /** Takes a client's read that its own cache could not answer. */
+    void missed(long client, Bytes key) {
+        displaced.missed(client, key);
     }
 
     private static boolean isSettled(Line line) {
@@ -155,8 +243,49 @@ final class Loans {
 
     /** Call this after every event of a line: recalls it if this member has lost it or wants to write it. */
     void settled(Line line) {
-        if (!lent.isEmpty() && !isSettled(line)) {
+        Lent copies = lent.isEmpty() || isSettled(line) ? null : lent.get(line.key);
+        if (copies == null) {
+            return;
+        }
+        countDisplaced(copies, line.region.evictingFor);
+        if (line.hasWaiting() || line.isComputing() || mayRecall(copies, PERIOD_RECALLS)) {
             recall(line.key);
+        } else {
+            postponed.add(line.key);
+            awaitNextPeriod();
+        }
+    }
+
+    /** Counts the recalls of a line toward the present period, unless it has had so many. */
+    private boolean mayRecall(Lent line, int most) {
+        if (periodRecalls == 0 || context.now - periodStart >= PERIOD_NANOS) {
+            periodStart = context.now;
+            periodRecalls = 0;
+        }
+        boolean hasRoom = periodRecalls < most;
+        periodRecalls += hasRoom ? line.holders.cardinality() : 0;
+        return hasRoom;
+    }
+
+    private void awaitNextPeriod() {
+        nextPeriod = context.timers.reschedule(
+                nextPeriod, periodStart + PERIOD_NANOS, () -> recallPostponed(PERIOD_RECALLS));
+    }
+
+    private void recallPostponed(int most) {
+        while (!postponed.isEmpty()) {
+            Bytes key = postponed.iterator().next();
+            if (!mayRecall(Objects.requireNonNull(lent.get(key)), most)) {
+                awaitNextPeriod();
+                return;
+            }
+            recall(key);
+        }
+    }
+
+    private void recallIfPostponed(Bytes key) {
+        if (postponed.contains(key)) {
+            recall(key);
         }
     }
 
@@ -175,7 +304,9 @@ final class Loans {
         if (snoop.exclusive()) {
             recall(snoop.key());
         }
-        Recalling line = recalling.get(snoop.key());
+        // This member will say that it has no copy, so even a reader may get the right to write.
+        recallIfPostponed(snoop.key());
+        Lent line = recalling.get(snoop.key());
         if (line == null) {
             return false;
         }
@@ -189,38 +320,46 @@ final class Loans {
     }
 
     private void recall(Bytes key) {
-        List<Borrower> holders = lent.remove(key);
-        if (holders != null) {
-            for (Borrower holder : holders) {
-                holder.loans.remove(key);
-                lentCopies--;
+        Lent line = lent.get(key);
+        if (line != null) {
+            List<Lent> only = List.of(line);
+            for (int bit = line.holders.nextSetBit(0); bit >= 0; bit = line.holders.nextSetBit(bit)) {
+                Borrower holder = holder(bit);
+                holder.loans.remove(line);
+                forget(holder, line);
                 context.outbox.add(new CacheEffect.ToClient(holder.client, new Recall(++number, key)));
-                await(holder, List.of(key));
+                await(holder, only);
             }
         }
     }
 
-    /** Recalls all lines, with one message to each client. */
+    /** Recalls all lines, with one message to each client. It visits only the copies of clients that have a lease. */
     void recallAll() {
         lent.clear();
+        postponed.clear();
+        lentLineBytes = 0;
         lentCopies = 0;
         for (Borrower borrower : borrowers.values()) {
-            if (!borrower.loans.isEmpty()) {
+            if (borrower.loans.size() > 0) {
                 context.outbox.add(new CacheEffect.ToClient(borrower.client, new Recall(++number, Bytes.EMPTY)));
-                await(borrower, List.copyOf(borrower.loans.keySet()));
-                borrower.loans.clear();
+                if (context.now - borrower.until < 0) {
+                    await(borrower, borrower.loans.lines(loan -> true));
+                }
+                borrower.loans = new LoanTable<>();
             }
         }
     }
 
     /** Waits for the recall with the last number, unless the client has no lease. */
-    private void await(Borrower borrower, List<Bytes> keys) {
+    private void await(Borrower borrower, List<Lent> keys) {
         if (context.now - borrower.until >= 0) {
             return;
         }
         borrower.recalls.add(new Open(number, keys, borrower.until));
-        for (Bytes key : keys) {
-            recalling.computeIfAbsent(key, first -> new Recalling()).copies++;
+        for (Lent line : keys) {
+            if (line.recalled++ == 0) {
+                recalling.put(line.key, line);
+            }
         }
         recalledCopies += keys.size();
         arm(borrower);
@@ -259,41 +398,48 @@ final class Loans {
     }
 
     /** This member's writes come before the snoop, as they do after a grant, so that contended writes make progress. */
-    private void cameBack(Bytes key) {
-        Recalling line = recalling.get(key);
-        if (line != null && --line.copies == 0) {
-            recalling.remove(key);
-            freed.accept(key);
+    private void cameBack(Lent line) {
+        if (--line.recalled == 0) {
             Waiting waiting = line.snoop;
+            line.snoop = null;
+            recalling.remove(line.key);
+            freed.accept(line.key);
             if (waiting != null && waiting.snoop().epoch() == context.epoch()) {
                 answer.accept(waiting.home(), waiting.snoop());
             }
         }
     }
 
-    /** Passes on the keys of those of a client's copies that have these loans, which are in ascending order. */
+    /** Passes on the keys of those of a client's copies that have these loans, or loans with the same low 32 bits. */
     void forEachKey(long client, List<Long> loans, Consumer<Bytes> action) {
         Borrower borrower = borrowers.get(client);
         if (borrower != null) {
-            borrower.loans.forEach((key, loan) -> {
-                if (Collections.binarySearch(loans, loan) >= 0) {
-                    action.accept(key);
-                }
-            });
+            int[] used = loans.stream().mapToInt(Long::intValue).sorted().toArray();
+            borrower.loans.lines(loan -> Arrays.binarySearch(used, loan) >= 0).forEach(line -> action.accept(line.key));
         }
     }
 
-    /** Takes a copy that a client has dropped by itself. */
+    /**
+     * Takes a copy that a client has dropped by itself. A loan that is 2³² numbers old can't be told from a later one
+     * of the same line, so it stays until it is recalled.
+     */
     void returned(long client, Bytes key, long loan) {
         Borrower borrower = borrowers.get(client);
-        if (borrower != null && borrower.loans.remove(key, loan)) {
-            forget(borrower, key);
+        Lent line = (number - loan) >>> Integer.SIZE == 0 ? lent.get(key) : null;
+        if (borrower != null && line != null && borrower.loans.contains(line, (int) loan)) {
+            borrower.loans.remove(line);
+            forget(borrower, line);
         }
     }
 
-    private void forget(Borrower borrower, Bytes key) {
+    private void forget(Borrower borrower, Lent line) {
         lentCopies--;
-        lent.computeIfPresent(key, (same, holders) -> holders.remove(borrower) && holders.isEmpty() ? null : holders);
+        line.holders.clear(borrower.bit);
+        if (line.holders.isEmpty()) {
+            lent.remove(line.key);
+            postponed.remove(line.key);
+            lentLineBytes -= line.bytes();
+        }
     }
 
     /** Ends a client's lease at once, because it has dropped all copies. */
@@ -309,10 +455,14 @@ final class Loans {
     /** Forgets a client whose connection has ended. It may not know that, and read its copies until its lease ends. */
     void gone(long client) {
         Borrower borrower = borrowers.remove(client);
-        if (borrower != null && !borrower.loans.isEmpty()) {
-            List<Bytes> keys = List.copyOf(borrower.loans.keySet());
-            borrower.loans.clear();
-            keys.forEach(key -> forget(borrower, key));
+        if (borrower == null) {
+            return;
+        }
+        byBit.set(borrower.bit, null);
+        if (borrower.loans.size() > 0) {
+            List<Lent> keys = borrower.loans.lines(loan -> true);
+            borrower.loans = new LoanTable<>();
+            keys.forEach(line -> forget(borrower, line));
             number++;
             // planted: client-03
             await(borrower, keys);
@@ -324,6 +474,10 @@ final class Loans {
      * given up for it, and no snoop would announce that.
      */
     void viewInstalled() {
+        recallPostponed(VIEW_RECALLS);
+        if (!postponed.isEmpty()) {
+            recallAll();
+        }
         viewRecall = number;
         viewCopies = recalledCopies;
     }

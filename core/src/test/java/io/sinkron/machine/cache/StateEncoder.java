@@ -12,6 +12,7 @@ import java.lang.reflect.Modifier;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -135,6 +136,10 @@ final class StateEncoder {
             "Loans.lines",
             "Loans.freed",
             "Loans.answer",
+            "Loans.displaced",
+            "Loans.periodStart",
+            "Loans.periodRecalls",
+            "Loans.byBit",
             "Holds.context",
             "Holds.lines",
             "Holds.answer",
@@ -214,6 +219,12 @@ final class StateEncoder {
             bytes(6, bytes.array());
         } else if (value instanceof long[] numbers) {
             collection(Arrays.stream(numbers).boxed().toList());
+        } else if (value instanceof int[] numbers) {
+            collection(Arrays.stream(numbers).boxed().toList());
+        } else if (value instanceof Object[] objects) {
+            collection(Arrays.asList(objects));
+        } else if (value instanceof BitSet bits) {
+            value(bits.toLongArray());
         } else if (value instanceof NodeId node) {
             bytes(7, names.getOrDefault(node, node).value().getBytes(StandardCharsets.UTF_8));
         } else if (value instanceof View view) {

@@ -156,6 +156,10 @@ final class NodeMeters {
                 "cache.evictions",
                 "Local cache copies evicted to make room",
                 at -> at.metrics().cache().evictions());
+        counter(
+                "cache.displaced.copies",
+                "Cache copies that this member took from its clients because of its own limits",
+                at -> at.metrics().clients().displacedCopies());
         gauge(
                 "cache.lines",
                 "Cache entries of which this node holds a local copy",

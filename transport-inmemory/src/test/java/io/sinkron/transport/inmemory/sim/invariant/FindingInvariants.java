@@ -51,6 +51,7 @@ public final class FindingInvariants implements WorldObserver {
             "ids-forgotten",
             "queue-lost-writes",
             "cache-lost-writes",
+            "cache-too-small",
             "lock-limit",
             "overloaded",
             "run-once-refused",
