@@ -25,6 +25,9 @@ public final class Limits {
     /** The most items in a page of a list. */
     public static final int MAX_PAGE = 1_000;
 
+    /** The most holds, waits and similar parts that the items of a page have together, unless one item has more. */
+    public static final int MAX_PAGE_PARTS = 40_000;
+
     // The cluster
 
     /** The least budget of the replicated state. */

@@ -78,6 +78,11 @@ public final class ImageList<E extends ImageList.ImageElement<E>> extends ImageW
 
     /** Call this before an element of this list changes. */
     public void changes(E element) {
+        walk.countChange();
+        write(element);
+    }
+
+    private void write(E element) {
         if (element.image != walk.image() && walk.isOpen()) {
             element.image = walk.image();
             writer.accept(element);
@@ -137,7 +142,7 @@ public final class ImageList<E extends ImageList.ImageElement<E>> extends ImageW
     boolean walkOn() {
         E element = next == null ? first : next;
         while (element != null && walk.hasRoom()) {
-            changes(element);
+            write(element);
             element = element.next;
         }
         next = element;

@@ -28,6 +28,8 @@ public final class ImageWalk {
     private ImageSink sink;
     private int image;
 
+    private long changes;
+
     /** Creates a walk before the first image. */
     public ImageWalk() {}
 
@@ -52,6 +54,15 @@ public final class ImageWalk {
     /** Returns the number of the latest image; 0 before the first. */
     int image() {
         return image;
+    }
+
+    void countChange() {
+        changes++;
+    }
+
+    /** Returns how often an element of the table was changed or removed: a measure of work, and no part of the state. */
+    public long changes() {
+        return changes;
     }
 
     /** Adds a list to the open image. */

@@ -50,7 +50,7 @@ final class LockModel {
         final long ttlMillis;
         final NodeId node;
         /** The owners that hold or wait, by name. */
-        final HashMap<String, Owner> owners = new HashMap<>(4);
+        final HashMap<String, Owner> owners = new LinkedHashMap<>(4);
         /** Null until a key is used. */
         IdempotencyMemory<String, RememberedImage> memory;
         /** Waiting acquires by their idempotency key; null until one waits. Never iterated. */
@@ -66,6 +66,7 @@ final class LockModel {
         /** Returns the owners that hold or wait, in order of their oldest hold or place. */
         List<Owner> ownersInOrder() {
             List<Owner> all = new ArrayList<>(owners.values());
+            // The order of their creation is nearly this one, so the sort takes about linear time.
             all.sort(Comparator.comparingLong(Owner::oldest));
             return all;
         }

@@ -7,6 +7,7 @@ import io.sinkron.machine.image.ImageList;
 import io.sinkron.machine.image.ImageList.ImageElement;
 import io.sinkron.machine.image.ImageWalk;
 import io.sinkron.machine.lock.LockRecord.OfTick;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
@@ -106,11 +107,15 @@ final class TickTable {
     List<LastTick> page(String prefix, String after, int limit) {
         SortedMap<String, Entry> rest =
                 Names.compare(prefix, after) > 0 ? byName.tailMap(prefix, true) : byName.tailMap(after, false);
-        return rest.values().stream()
-                .map(entry -> entry.value.last())
-                .takeWhile(tick -> tick.name().startsWith(prefix))
-                .limit(limit)
-                .toList();
+        // A stream would first count all entries of the rest.
+        List<LastTick> page = new ArrayList<>();
+        for (Entry entry : rest.values()) {
+            if (page.size() == limit || !entry.value.last().name().startsWith(prefix)) {
+                break;
+            }
+            page.add(entry.value.last());
+        }
+        return page;
     }
 
     /** Returns all entries, in order of their names. */

@@ -303,6 +303,11 @@ public final class QueueTables {
         return sizes;
     }
 
+    /** See {@link ImageWalk#changes}. */
+    public long changes() {
+        return image.changes();
+    }
+
     /** Returns the queues that occupy most heap, with their bytes, the largest first. */
     public List<Rank> largest(int count) {
         return byBytes.highest(count);

@@ -29,6 +29,12 @@ public final class Applier {
     /** The most entries applied in one turn, about 2 ms of work, so that timers and heartbeats are not delayed. */
     private static final int MAX_TURN_ENTRIES = 2_048;
 
+    /**
+     * After so many changes of locks and messages, a turn applies no further entry. A short entry can make thousands, as
+     * the end of a session does.
+     */
+    static final int MAX_TURN_CHANGES = 16_384;
+
     private final long heapBytes;
     private final int maxPageEntries;
     private final long maxPageBytes;
@@ -36,6 +42,7 @@ public final class Applier {
     private ReplicatedState state;
     private int pageEntries;
     private long pageBytes;
+    private long changesBefore;
     private Optional<StoredSnapshot> restoring = Optional.empty();
     private boolean isRestoreOut;
 
@@ -89,11 +96,19 @@ public final class Applier {
     public void beginTurn() {
         pageEntries = 0;
         pageBytes = 0;
+        changesBefore = changes();
+    }
+
+    private long changes() {
+        return state.locks().changes() + state.queues().changes();
     }
 
     /** The next entry to apply, or null if there is none or this turn has applied its page. */
     public LogEntry next() {
-        if (!hasNext() || pageEntries >= maxPageEntries || pageBytes >= maxPageBytes) {
+        if (!hasNext()
+                || pageEntries >= maxPageEntries
+                || pageBytes >= maxPageBytes
+                || changes() - changesBefore >= MAX_TURN_CHANGES) {
             return null;
         }
         LogEntry entry = waiting.remove();

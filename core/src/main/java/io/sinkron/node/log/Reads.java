@@ -5,6 +5,7 @@ import io.sinkron.Refusal;
 import io.sinkron.common.Command.CommandBody;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.machine.lock.SessionPageRead;
 import io.sinkron.machine.queue.QueueReply;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.machine.raft.Raft;
@@ -190,6 +191,9 @@ public final class Reads {
                 return new Refusal.Unavailable("the queues have just moved to an external store; list them again", 100);
             }
             return new QueueReply.QueueList(state.queues().list(list.after(), list.limit(), clusterTimeMillis));
+        }
+        if (command instanceof SessionPageRead page) {
+            return state.locks().read(page);
         }
         return state.locks().read((LockCommand) command, clusterTimeMillis);
     }

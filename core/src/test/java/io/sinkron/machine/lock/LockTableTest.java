@@ -369,6 +369,16 @@ class LockTableTest {
     }
 
     @Test
+    void aPageOfSessionsHasOnlyItsOwn() {
+        script.hold("s2/a", "L", S);
+        assertEquals(
+                script.table().read(new LockCommand.ReadSessions("s2"), 0),
+                script.table().read(new SessionPageRead("s1", 1)));
+        assertEquals(
+                List.of(), script.table().read(new SessionPageRead("s3", 1)).sessions());
+    }
+
+    @Test
     void locksAreListedPageByPageInOrderOfTheBytesOfTheirNames() {
         // U+FF5E has a greater UTF-16 unit than the surrogates of U+1F512, but its UTF-8 bytes come first.
         List<String> names = List.of("a", "a/1", "a/2", "b", "é", "\uFF5E", "\uD83D\uDD12");

@@ -18,7 +18,6 @@ final class Input {
     static final String IDEMPOTENCY_KEY = "Idempotency-Key";
 
     private static final int DEFAULT_PAGE = 100;
-    private static final int MAX_PAGE_PARTS = 40_000;
 
     /** Extra time for ending a wait after the client's timeout, because the cluster must agree on the end. */
     private static final Duration GRACE = Duration.ofSeconds(1);
@@ -83,7 +82,7 @@ final class Input {
         long sum = 0;
         for (T item : items) {
             sum += parts.applyAsInt(item);
-            if (sum > MAX_PAGE_PARTS && fitting > 0) {
+            if (sum > Limits.MAX_PAGE_PARTS && fitting > 0) {
                 break;
             }
             fitting++;

@@ -1,6 +1,5 @@
 package io.sinkron.examples.api;
 
-import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.common.Limits;
 import io.sinkron.examples.http.Pending;
@@ -67,18 +66,15 @@ final class SessionRoutes {
     private Pending<Response> list(Request request) {
         QueryName afters = QueryName.of(request, "after");
         int limit = Input.limit(request, MAX_SESSIONS, MAX_SESSIONS);
-        return Pending.of(administration.sessionsAsync(Input.options(request)))
-                .then(all -> afters.resolve(id -> Pending.of(
-                                all.stream().anyMatch(each -> each.session().equals(id))))
-                        .map(after -> page(all, after, limit)));
+        CallOptions options = Input.options(request);
+        return afters.resolve(id -> Pending.of(administration.sessionsAsync(options))
+                        .map(all -> all.stream().anyMatch(each -> each.session().equals(id))))
+                .then(after -> Pending.of(administration.sessionsAsync(after, limit + 1, options)))
+                .map(behind -> page(behind, limit));
     }
 
-    /** @param all in order of their ids */
-    private static Response page(List<SessionStatus> all, String after, int limit) {
-        List<SessionStatus> behind = all.stream()
-                .filter(session -> Bytes.utf8(session.session()).compareTo(Bytes.utf8(after)) > 0)
-                .limit(limit + 1L)
-                .toList();
+    /** @param behind more sessions than fit the page, unless it is the last one */
+    private static Response page(List<SessionStatus> behind, int limit) {
         int count = Math.min(
                 limit,
                 Input.fitting(
