@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
@@ -34,6 +35,11 @@ final class BySession<T> {
     /** Returns a copy of a session's elements, in the order of their addition. */
     List<T> of(String session) {
         return List.copyOf(elements.getOrDefault(session, Set.of()));
+    }
+
+    /** Returns a session's oldest element. */
+    Optional<T> first(String session) {
+        return elements.getOrDefault(session, Set.of()).stream().findFirst();
     }
 
     /** Returns the number of elements of all sessions. */

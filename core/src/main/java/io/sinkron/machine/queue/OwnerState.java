@@ -99,7 +99,7 @@ final class OwnerState {
 
     /** Takes the next request to another queue; null for none. */
     InternalRequest pollInternal() {
-        return internal.poll();
+        return internal.isEmpty() ? holders.poll() : internal.poll();
     }
 
     // ---- consumers that wait

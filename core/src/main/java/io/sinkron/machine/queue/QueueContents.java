@@ -225,6 +225,10 @@ final class QueueContents {
         return messages == null ? List.of() : new ArrayList<>(messages);
     }
 
+    Set<String> consumers() {
+        return byConsumer.keySet();
+    }
+
     /** Returns a copy of the first ready messages by place, including held-back ones, up to this turn. */
     List<StoredMessage> readyThrough(long turn, int limit) {
         List<StoredMessage> first = new ArrayList<>();

@@ -31,7 +31,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * The owner's side of the broker. Gathers requests for each queue that this node owns, keeps one call to the store for
@@ -57,14 +57,6 @@ final class QueueOwner {
      */
     private static final int MAX_SETTLED = 4_096;
 
-    /** How long after a consumer's end a new owner returns its deliveries: longer than a change of the owner takes. */
-    private static final long ENDED_NANOS = 60_000_000_000L;
-
-    /** The most ended consumers that are remembered for that; the deliveries of others return at their timeout. */
-    private static final int MAX_ENDED = 64;
-
-    private record Ended(String consumer, long atNanos) {}
-
     private final QueueBrokerOptions options;
     private final NodeId self;
     private final OwnerState state;
@@ -73,7 +65,7 @@ final class QueueOwner {
     private final LinkedHashMap<String, OwnedQueue> queues = new LinkedHashMap<>();
     private final Map<Long, OwnedQueue> underWay = new HashMap<>();
     private final LinkedHashSet<OwnedQueue> dirty = new LinkedHashSet<>();
-    private final ArrayDeque<Ended> ended = new ArrayDeque<>();
+    private final Supplier<QueueTables> replica;
     private View view = View.EMPTY;
     private Ring ring;
     private boolean isLeaseValid;
@@ -81,12 +73,14 @@ final class QueueOwner {
     private long ticketSeries;
     private long tickets;
 
-    QueueOwner(QueueBrokerOptions options, NodeId self, OwnerState state, Nonces nonces) {
+    QueueOwner(
+            QueueBrokerOptions options, NodeId self, OwnerState state, Nonces nonces, Supplier<QueueTables> replica) {
         this.options = options;
         this.self = self;
         this.state = state;
         this.batches = new BatchMaker(options, nonces, state.holders);
         this.nonces = nonces;
+        this.replica = replica;
     }
 
     /** Takes a request for a queue that this node owns in the active view. It ends by its deadline. */
@@ -210,32 +204,9 @@ final class QueueOwner {
      * its clients itself.
      */
     void consumerEnded(String consumer, long now) {
-        ended.add(new Ended(consumer, now));
-        if (ended.size() > MAX_ENDED) {
-            ended.remove();
-        }
         // planted: queue-06
         state.receives.of(consumer).forEach(this::abandon);
-        Set<String> names = state.holders.ended(consumer);
-        // A queue without a claim returns the deliveries of ended consumers when it gets one.
-        state.holders.uncertain().stream()
-                .filter(name -> queues.get(name).claim != 0)
-                .forEach(names::add);
-        names.forEach(name -> returnDeliveries(queues.get(name), consumer));
-    }
-
-    private void returnDeliveries(OwnedQueue queue, String consumer) {
-        QueueRequest request = new QueueRequest.Operate(new QueueOp.ReturnConsumer(consumer));
-        state.send(new InternalRequest(queue.name, request, null));
-    }
-
-    /**
-     * Returns the deliveries of consumers that ended shortly before this node claimed the queue. The previous owner may
-     * have been dead by then, as when it ran the consumer itself.
-     */
-    private void returnEnded(OwnedQueue queue, long now) {
-        ended.removeIf(end -> now - end.atNanos > ENDED_NANOS);
-        ended.forEach(end -> returnDeliveries(queue, end.consumer));
+        state.holders.ended(consumer, now);
     }
 
     /**
@@ -263,8 +234,6 @@ final class QueueOwner {
         if (queue == null && (queues.size() < options.maxQueues() || evictOne())) {
             queue = new OwnedQueue(name);
             queues.put(name, queue);
-            // An earlier owner may have delivered messages.
-            state.holders.doubt(name);
         }
         return queue;
     }
@@ -374,10 +343,7 @@ final class QueueOwner {
             apply(queue, steps.get(i), given.get(i), now);
             if (steps.get(i).purpose() == Purpose.CLAIM && !queue.isReleased) {
                 state.out.add(new QueueEffect.Moved(queue.name, queue.claim));
-                // A sweep follows each claim. No delivery is open if nothing is due.
-                if (given.get(i + 1) instanceof QueueAnswer.Swept swept && swept.nextDueMillis() >= 0) {
-                    returnEnded(queue, now);
-                }
+                state.holders.claimed(queue.name, now);
             }
         }
         if (queue.isReleased) {
@@ -385,9 +351,18 @@ final class QueueOwner {
         } else if (undone.isEmpty()) {
             queue.stale = 0;
             settleHint(queue, steps, given);
+            learnHolders(queue);
             forgetIfAbsent(queue, steps, given, now);
         } else {
             stale(queue, undone, storedEpoch, now);
+        }
+    }
+
+    /** The replica has applied this node's claim, and every later delivery is reported here. An external store has no replica. */
+    private void learnHolders(OwnedQueue queue) {
+        QueueTable table = state.holders.isUncertain(queue.name) ? replica.get().existing(queue.name) : null;
+        if (table != null && table.epoch() == queue.claim) {
+            state.holders.learn(queue.name, table.consumers());
         }
     }
 
@@ -478,6 +453,11 @@ final class QueueOwner {
         if (queue.isReleased) {
             handBack(queue, steps, view.epoch(), maybeApplied);
             return;
+        }
+        for (Step step : steps) {
+            if (maybeApplied && step.operation() instanceof QueueOp.Receive receive) {
+                state.holders.delivered(queue.name, receive.consumer());
+            }
         }
         requeue(queue, steps, maybeApplied);
         backOff(queue, queue.failures++, now);
@@ -943,11 +923,15 @@ final class QueueOwner {
             return steps.stream().anyMatch(step -> step.preparesRemoval() && isPurge(step.work()));
         }
 
-        /** Asks an uncertain queue whether it has deliveries at all, so that not every session's end must visit it. */
+        /** Asks a queue whether it has deliveries at all, so that not every session's end must visit it. */
         private void addCount(OwnedQueue queue, List<Step> steps) {
-            if (holders.isUncertain(queue.name)
-                    && steps.size() + 2 < options.maxBatchOperations()
-                    && steps.stream().anyMatch(step -> step.operation() instanceof QueueOp.ReturnConsumer)) {
+            boolean isDue = queue.claim == 0
+                    ? !steps.isEmpty()
+                    : steps.size() == 1 && endsWithSweep(steps) && holders.isUncertain(queue.name);
+            for (Step step : steps) {
+                isDue |= step.operation() instanceof QueueOp.ReturnConsumer;
+            }
+            if (isDue && steps.size() + 2 < options.maxBatchOperations()) {
                 steps.add(new Step(Purpose.COUNT_DELIVERIES, new QueueOp.Stats(), null));
             }
         }

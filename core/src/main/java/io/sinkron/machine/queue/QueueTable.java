@@ -313,6 +313,11 @@ public final class QueueTable extends ImageElement<QueueTable> {
         return memory;
     }
 
+    /** Returns the sessions that hold deliveries, in any order and only for reading. */
+    Set<String> consumers() {
+        return contents.consumers();
+    }
+
     /** Whether a receive would get a message, apart from what is due. */
     boolean canDeliver() {
         return !deliveries.isPaused() && contents.offeredCount() > 0;

@@ -68,6 +68,7 @@ final class QueueAdapter implements Service {
         this.stores = stores;
         this.reads = reads;
         this.outputs = outputs;
+        broker.sessions(session -> stores.state().locks().hasSession(session));
     }
 
     @Override

@@ -284,7 +284,7 @@ class QueueBrokerLimitsTest {
     }
 
     @Test
-    void aNewOwnerAsksAQueueWithDelayedMessagesOnlyAtTheFirstEndOfASession() {
+    void theEndOfASessionCostsNothingInAQueueWithOnlyDelayedMessages() {
         NewMessage later = new NewMessage(Bytes.utf8("m"), Map.of(), 4, 60_000, 0, Optional.empty(), Optional.empty());
         QueueOp send = new QueueOp.Enqueue(List.of(later), Optional.empty(), Bytes.utf8("nonce-of-enqueue"));
         store.execute("q", 1, List.of(new QueueOp.Claim(), send), 1_000);
@@ -292,12 +292,9 @@ class QueueBrokerLimitsTest {
         broker.adopt(List.of("q"), now);
         turn();
         answerStore();
-        for (int calls : List.of(1, 0)) {
-            broker.consumerEnded("stranger-" + calls, new Refusal.Cancelled(), now);
-            turn();
-            assertEquals(calls, underWay.size());
-            answerStore();
-        }
+        broker.consumerEnded("stranger", new Refusal.Cancelled(), now);
+        turn();
+        assertEquals(List.of(), underWay);
     }
 
     @Test
