@@ -33,6 +33,9 @@ final class Capacity {
     /** The regions that may exceed their limits. */
     private final Set<Region<Line>> over = new LinkedHashSet<>();
 
+    /** The shared copies that were granted before main memory had their values. */
+    final Set<Line> unstored = new LinkedHashSet<>();
+
     private long uses;
     private long bytes;
     private int evicting;
@@ -98,7 +101,7 @@ final class Capacity {
     }
 
     void touch(Line line) {
-        if (line.isLinked) {
+        if (line.isLinked && !lines.isVoid(line)) {
             line.lastUse = ++uses;
             line.region.recency.touch(line);
         }
@@ -209,10 +212,31 @@ final class Capacity {
 
     /** Adds a new line to a region. */
     void add(Line line, Region<Line> region) {
+        Line old = lines.voidLines() == 0 ? null : lines.occupant(line.key);
+        if (old != null) {
+            discard(old);
+        }
         line.region = region;
         line.counters = region.counters;
         region.count(1, 0);
         lines.add(line);
+    }
+
+    /** Removes a void line. That is no event of the protocol, because the line has no work and no loans. */
+    void discard(Line line) {
+        lines.shelve(line);
+        line.clear();
+        update(line);
+        line.publish();
+    }
+
+    /** Removes at most so many void lines of a region, and returns their number. They are its coldest. */
+    int discardVoid(Region<Line> region, int most) {
+        int count = 0;
+        for (; count < most && region.recency.coldest() != null && lines.isVoid(region.recency.coldest()); count++) {
+            discard(region.recency.coldest());
+        }
+        return count;
     }
 
     /** Updates the counts and the recency list after a change of the line. An idle line in I leaves the table. */
@@ -221,6 +245,11 @@ final class Capacity {
         if (work != null && work.isEvicting && line.state != ControllerState.MI_A) {
             work.isEvicting = false;
             countEvicting(line, -1);
+        }
+        if (!line.isStored && (line.state == ControllerState.S || line.state == ControllerState.SM_A)) {
+            unstored.add(line);
+        } else if (!line.isStored) {
+            unstored.remove(line);
         }
         boolean shouldLink = line.isEvictable();
         if (shouldLink && !line.isLinked) {

@@ -19,6 +19,8 @@ import java.util.List;
  * unnamed region until then. Machine only.
  */
 final class Evictor {
+    final LineSweeper sweeper;
+
     private final Context context;
     private final LineTable lines;
     private final DirtyLines dirty;
@@ -32,6 +34,7 @@ final class Evictor {
         this.dirty = dirty;
         this.capacity = capacity;
         this.requests = requests;
+        this.sweeper = new LineSweeper(context, lines, capacity, requests, this::release);
     }
 
     /** Returns the line of a call, a new one if necessary; null if there is no room, so that the call waits for it. */
@@ -110,6 +113,10 @@ final class Evictor {
 
     /** Evicts a line: a clean one leaves at once, a dirty one stays until main memory has it (rule P4). */
     void evict(Line line) {
+        if (lines.isVoid(line)) {
+            capacity.discard(line);
+            return;
+        }
         line.counters.evictions.increment();
         if (line.takeUsed()) {
             reads.add(line.key);
@@ -122,18 +129,6 @@ final class Evictor {
         Line line = lines.get(key);
         boolean wasRead = reads.take(key);
         return (line != null && line.takeUsed()) || wasRead;
-    }
-
-    /**
-     * Evicts the entries of the cache that has this descriptor, because its generation ends. They don't count as
-     * evictions. Takes time linear in the region, which is the unnamed one if only clients use the cache.
-     */
-    void empty(Bytes descriptor) {
-        for (Line line : linesOf(capacity.regionOf(descriptor), CacheKeys.region(descriptor))) {
-            if (line.isEvictable() && !line.key.equals(descriptor)) {
-                release(line);
-            }
-        }
     }
 
     /** As {@link #evict}, for a line that doesn't leave for want of room. */
@@ -191,9 +186,23 @@ final class Evictor {
         context.outbox.complete(call, new CacheRegion.Changed(wanted.name(), known != null));
     }
 
-    /** Removes a region with its lines and counters. Takes time linear in the region. */
+    /** Removes a region with its lines and counters. A large one shrinks first, and stays if it is declared meanwhile. */
     void remove(long call, String name) {
         Region<Line> region = capacity.named().get(name);
+        if (region != null && region.size() > LineSweeper.SLICE && region.recency.coldest() != null) {
+            for (int i = 0; i < LineSweeper.SLICE && region.recency.coldest() != null; i++) {
+                evict(region.recency.coldest());
+            }
+            int declarations = region.declarations;
+            sweeper.later(() -> {
+                if (region.declarations == declarations) {
+                    remove(call, name);
+                } else {
+                    context.outbox.complete(call, new CacheRegion.Changed(name, true));
+                }
+            });
+            return;
+        }
         if (region != null) {
             List<Line> left = linesOf(region, name);
             capacity.named().remove(name);

@@ -8,7 +8,7 @@ import io.sinkron.cache.ReadMode;
 import io.sinkron.machine.cache.CacheStats.Counters;
 import io.sinkron.spi.MemoryValue;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,6 +39,10 @@ public final class LineTable {
     private volatile long floorMillis;
     private volatile boolean isSearchWanted;
     private volatile boolean isResting;
+    private volatile int era;
+
+    /** The number of void lines. Machine only. */
+    private int voidLines;
 
     /** Creates an empty table of a node without a lease. */
     public LineTable(CacheOptions options) {
@@ -56,7 +60,7 @@ public final class LineTable {
      */
     public CacheAnswer.Value read(Bytes key, ReadMode mode, LongSupplier clock) {
         long end = lease.end();
-        Line line = lines.get(key);
+        Line line = get(key);
         // planted: cache-09.1
         CacheAnswer.Value hit = line == null ? null : line.lasting();
         if (hit == null) {
@@ -96,8 +100,10 @@ public final class LineTable {
         private final Line generation;
         private final CacheAnswer.Value present;
         private final Line entry;
+        private final int era;
 
-        private Found(Line generation, CacheAnswer.Value present, Line entry) {
+        private Found(Line generation, CacheAnswer.Value present, Line entry, int era) {
+            this.era = era;
             this.generation = generation;
             this.present = present;
             this.entry = entry;
@@ -116,10 +122,11 @@ public final class LineTable {
 
     /** Finds an entry and its cache's generation line; null if one of them isn't here. */
     public Found find(Bytes generation, Bytes entry) {
-        Line cache = lines.get(generation);
-        Line line = lines.get(entry);
+        int before = era;
+        Line cache = get(generation);
+        Line line = get(entry);
         CacheAnswer.Value present = cache == null ? null : cache.hit();
-        return present == null || line == null ? null : new Found(cache, present, line);
+        return present == null || line == null ? null : new Found(cache, present, line, before);
     }
 
     /** An object that a reader has decoded from an entry's value. */
@@ -145,7 +152,7 @@ public final class LineTable {
         long end = lease.end();
         CacheAnswer.Value hit = found.entry.hit();
         Reusable decoded = hit == null ? null : (Reusable) found.entry.decoded(hit);
-        if (decoded == null || found.generation.hit() != found.present) {
+        if (decoded == null || found.generation.hit() != found.present || found.era != era) {
             return null;
         }
         long now = lease.now(mode, end, clock);
@@ -174,7 +181,7 @@ public final class LineTable {
      */
     public boolean isAbsent(Bytes key, ReadMode mode, LongSupplier clock) {
         long end = lease.end();
-        Line line = lines.get(key);
+        Line line = get(key);
         if (line == null || !line.showsAbsence() || !ReadLease.holds(end, lease.now(mode, end, clock))) {
             return false;
         }
@@ -187,6 +194,7 @@ public final class LineTable {
     public boolean isAbsent(Found found, ReadMode mode, LongSupplier clock) {
         long end = lease.end();
         if (!found.entry.showsAbsence()
+                || found.era != era
                 || found.generation.hit() != found.present
                 || !ReadLease.holds(end, lease.now(mode, end, clock))) {
             return false;
@@ -215,7 +223,7 @@ public final class LineTable {
      */
     public Optional<CacheEntry<Bytes>> entry(Bytes key, ReadMode mode, LongSupplier clock) {
         long end = lease.end();
-        Line line = lines.get(key);
+        Line line = get(key);
         if (line == null) {
             return null;
         }
@@ -236,7 +244,7 @@ public final class LineTable {
 
     /** Returns the state of a line as others see it; I if it isn't here. */
     public LineState state(Bytes key) {
-        Line line = lines.get(key);
+        Line line = get(key);
         return line == null ? LineState.I : line.published().state();
     }
 
@@ -246,7 +254,7 @@ public final class LineTable {
     }
 
     private CacheAnswer.Value staleValue(Bytes key, LongSupplier clock) {
-        CacheAnswer.Value value = shelf.get(key);
+        CacheAnswer.Value value = shelf.get(key, lines.get(key));
         return value == null || isExpired(value.expiresAtMillis(), clock.getAsLong()) ? null : stale(value);
     }
 
@@ -296,7 +304,36 @@ public final class LineTable {
 
     /** Call this when the lease is over, before the lines are dropped: keeps the values that the policy requires. */
     void leaseLost() {
-        shelf.fill(lines.values());
+        shelf.open(era);
+    }
+
+    /** Call this before a line loses its value together with all others. */
+    void shelve(Line line) {
+        shelf.keep(line);
+    }
+
+    /**
+     * Makes all lines void except these, which must show no value. A void line is absent for readers and for
+     * {@link #get}, but keeps its place until it is removed. So the time doesn't depend on the size of the table.
+     */
+    void voidAllBut(Collection<Line> kept) {
+        int next = era + 1;
+        kept.forEach(line -> line.era = next);
+        voidLines = lines.size() - kept.size();
+        era = next;
+    }
+
+    boolean isVoid(Line line) {
+        return line.era != era;
+    }
+
+    int voidLines() {
+        return voidLines;
+    }
+
+    /** Returns a key's line, even if it is void; null for none. */
+    Line occupant(Bytes key) {
+        return lines.get(key);
     }
 
     /** Drops all stale values, because there is a lease again. */
@@ -355,7 +392,7 @@ public final class LineTable {
         PriorityQueue<LineInfo> first = new PriorityQueue<>((a, b) -> b.key().compareTo(a.key()));
         for (Line line : lines.values()) {
             Line.Snapshot snapshot = line.published();
-            if (snapshot.state() != LineState.I && line.key.compareTo(after) > 0) {
+            if (snapshot.state() != LineState.I && !isVoid(line) && line.key.compareTo(after) > 0) {
                 first.add(new LineInfo(
                         line.key, snapshot.state(), snapshot.version(), snapshot.isDirty(), end(snapshot.shown())));
                 if (first.size() > limit) {
@@ -415,27 +452,35 @@ public final class LineTable {
     }
 
     Line get(Bytes key) {
-        return lines.get(key);
+        Line line = lines.get(key);
+        return line == null || isVoid(line) ? null : line;
     }
 
     void add(Line line) {
+        line.era = era;
         lines.put(line.key, line);
     }
 
     void remove(Line line) {
-        lines.remove(line.key);
+        if (lines.remove(line.key) == line && isVoid(line)) {
+            voidLines--;
+        }
     }
 
-    /** Returns a copy of all lines, in order of their keys. */
+    /** Returns a copy of all lines, in order of their keys. For tests. */
     List<Line> all() {
         List<Line> all = new ArrayList<>(lines.values());
         all.sort((a, b) -> a.key.compareTo(b.key));
         return all;
     }
 
-    /** Visits all lines, in any order. */
+    /** Visits all lines that aren't void, in any order. */
     void forEach(Consumer<Line> visitor) {
-        lines.values().forEach(visitor);
+        for (Line line : lines.values()) {
+            if (!isVoid(line)) {
+                visitor.accept(line);
+            }
+        }
     }
 
     void drainTouches(Consumer<Line> touched) {
@@ -466,13 +511,18 @@ public final class LineTable {
 
     /**
      * The values that were readable when this node's lease ended, for readers that prefer an old value to none
-     * ({@link PartitionPolicy#SERVE_STALE}). They are separate from the lines, and only {@link ReadMode#STALE_OK} reads
+     * ({@link PartitionPolicy#SERVE_STALE}). Their lines are void or gone, and only {@link ReadMode#STALE_OK} reads
      * them. So a strict reader never gets one, in whatever order it sees the lease end and return. The node's thread
      * fills and empties this; any thread reads it.
      */
     static final class StaleValues {
         private final boolean isUsed;
-        private volatile Map<Bytes, CacheAnswer.Value> values = Map.of();
+
+        /** Null while there is a lease. */
+        private volatile Shelf shelf;
+
+        /** The values of one era. Those of void lines that are still in the table are read there. */
+        private record Shelf(int era, Map<Bytes, CacheAnswer.Value> values) {}
 
         StaleValues(PartitionPolicy policy) {
             this.isUsed = policy == PartitionPolicy.SERVE_STALE;
@@ -482,28 +532,31 @@ public final class LineTable {
          * Keeps exactly the values that were readable until now, because the lease is over; no more than the table
          * holds.
          */
-        void fill(Iterable<Line> lines) {
-            if (!isUsed) {
-                return;
+        void open(int era) {
+            shelf = isUsed ? new Shelf(era, new ConcurrentHashMap<>()) : null;
+        }
+
+        void keep(Line line) {
+            Shelf open = shelf;
+            CacheAnswer.Value hit = open == null || line.era != open.era ? null : line.hit();
+            if (hit != null) {
+                open.values.put(hit.key(), hit.asStale());
             }
-            Map<Bytes, CacheAnswer.Value> kept = new HashMap<>();
-            for (Line line : lines) {
-                CacheAnswer.Value hit = line.hit();
-                if (hit != null) {
-                    kept.put(hit.key(), hit.asStale());
-                }
-            }
-            values = kept;
         }
 
         /** Drops all values, because the lease is back. */
         void clear() {
-            values = Map.of();
+            shelf = null;
         }
 
-        /** Returns a value, null if there is none. */
-        CacheAnswer.Value get(Bytes key) {
-            return values.get(key);
+        /** Returns a value, null if there is none. The key's line is read first, because it loses its value last. */
+        CacheAnswer.Value get(Bytes key, Line line) {
+            Shelf open = shelf;
+            if (open == null) {
+                return null;
+            }
+            CacheAnswer.Value hit = line == null || line.era != open.era ? null : line.hit();
+            return hit == null ? open.values.get(key) : hit.asStale();
         }
     }
 

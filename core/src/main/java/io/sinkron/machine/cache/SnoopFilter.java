@@ -36,6 +36,9 @@ class SnoopFilter {
     private final Map<Bytes, Holders> entries = new LinkedHashMap<>();
     private long bytes;
 
+    /** The installed view; null before the first. An entry may still name nodes that have left it. */
+    private View view;
+
     SnoopFilter(int maxEntries, long maxBytes) {
         this.maxEntries = maxEntries;
         this.maxBytes = maxBytes;
@@ -50,7 +53,11 @@ class SnoopFilter {
 
     /** Removes and returns the entry of a line whose transaction starts. */
     Holders take(Bytes key) {
-        return remove(key);
+        return inView(remove(key));
+    }
+
+    private Holders inView(Holders holders) {
+        return view == null ? holders : holders.in(view);
     }
 
     private Holders remove(Bytes key) {
@@ -65,7 +72,7 @@ class SnoopFilter {
     /** Returns the entry of a line between transactions. */
     Holders known(Bytes key) {
         Holders known = entries.get(key);
-        return known == null ? Holders.UNKNOWN : known;
+        return known == null ? Holders.UNKNOWN : inView(known);
     }
 
     /** Returns a copy of at most {@code limit} known keys, those with the oldest request first. */
@@ -104,13 +111,6 @@ class SnoopFilter {
         }
     }
 
-    /** Counts the bytes anew after a change of many entries. */
-    private void recount() {
-        bytes = 0;
-        entries.forEach((key, holders) -> bytes += bytes(key, holders));
-        forgetBeyondLimits();
-    }
-
     /** Returns the number of known lines. */
     int size() {
         return entries.size();
@@ -122,18 +122,20 @@ class SnoopFilter {
      * @param isNext whether it directly follows one that was active here, and this node is a member of both
      */
     void viewInstalled(View view, boolean isNext) {
-        if (isNext) {
-            entries.replaceAll((key, holders) -> holders.in(view));
-        } else {
+        this.view = view;
+        if (!isNext) {
             entries.clear();
+            bytes = 0;
         }
-        recount();
     }
 
     /** Takes an active view: drops the lines that have another home now. */
     void viewActive(Context context) {
-        entries.keySet().removeIf(key -> !context.placement.home(key).equals(context.self));
-        recount();
+        entries.entrySet().removeIf(entry -> {
+            boolean hasMoved = !context.placement.home(entry.getKey()).equals(context.self);
+            bytes -= hasMoved ? bytes(entry.getKey(), entry.getValue()) : 0;
+            return hasMoved;
+        });
     }
 
     /**
@@ -184,7 +186,7 @@ class SnoopFilter {
         default Holders in(View view) {
             if (this instanceof Owner owner) {
                 return view.member(owner.node()).isPresent() ? this : new Sharers(Set.of());
-            } else if (this instanceof Sharers sharers) {
+            } else if (this instanceof Sharers sharers && !sharers.areAllIn(view)) {
                 SortedSet<NodeId> left = new TreeSet<>();
                 for (Member member : view.members()) {
                     if (sharers.nodes().contains(member.id())) {
@@ -215,6 +217,15 @@ class SnoopFilter {
             /** Takes an immutable copy, in order of the ids. */
             public Sharers {
                 nodes = Collections.unmodifiableSortedSet(new TreeSet<>(nodes));
+            }
+
+            boolean areAllIn(View view) {
+                for (NodeId node : nodes) {
+                    if (view.member(node).isEmpty()) {
+                        return false;
+                    }
+                }
+                return true;
             }
         }
     }

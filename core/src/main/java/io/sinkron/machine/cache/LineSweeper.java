@@ -1,0 +1,112 @@
+package io.sinkron.machine.cache;
+
+import io.sinkron.Bytes;
+import io.sinkron.common.CacheKeys;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Frees the lines that no read can reach any more: void lines, and the entries of a cache that was emptied. It visits a
+ * slice of them at once, and the rest in later turns. Machine only.
+ */
+@NullMarked
+final class LineSweeper {
+    /** The most lines that one turn visits. */
+    static final int SLICE = 4_096;
+
+    private static final long PAUSE_NANOS = 1_000_000;
+
+    private final Context context;
+    private final LineTable lines;
+    private final Capacity capacity;
+    private final LineRequests requests;
+    private final Consumer<Line> release;
+
+    /** The emptied caches whose walks haven't begun. */
+    private final Map<String, Walk> waiting = new LinkedHashMap<>();
+
+    private @Nullable Walk walk;
+    private boolean isScheduled;
+
+    /** A search for the entries of a cache, among the lines that were not used since it was emptied. */
+    private record Walk(String cache, Region<Line> region, long lastUse) {}
+
+    /** @param release lets an evictable line go */
+    LineSweeper(Context context, LineTable lines, Capacity capacity, LineRequests requests, Consumer<Line> release) {
+        this.context = context;
+        this.lines = lines;
+        this.capacity = capacity;
+        this.requests = requests;
+        this.release = release;
+    }
+
+    /** Gives up every line without outstanding work. The caller has ended the loans, and hidden the other lines. */
+    void voidIdleLines() {
+        lines.voidAllBut(requests.busy());
+        sweep();
+    }
+
+    /** Lets the entries of the cache with this descriptor go, because its generation ends. They aren't evictions. */
+    void empty(Bytes descriptor) {
+        String cache = CacheKeys.region(descriptor);
+        waiting.put(cache, new Walk(cache, capacity.regionOf(descriptor), capacity.uses()));
+        if (!isScheduled) {
+            sweep();
+        }
+        if (isScheduled) {
+            // Calls may be waiting for these.
+            List.copyOf(requests.busy()).forEach(line -> releaseIfOf(cache, line));
+        }
+    }
+
+    private void sweep() {
+        int left = SLICE - capacity.discardVoid(capacity.unnamed(), SLICE);
+        for (Region<Line> region : capacity.named().values()) {
+            left -= capacity.discardVoid(region, left);
+        }
+        for (; left > 0 && (walk != null || !waiting.isEmpty()); left--) {
+            step();
+        }
+        if (left == 0 && !isScheduled) {
+            isScheduled = true;
+            later(() -> {
+                isScheduled = false;
+                sweep();
+            });
+        }
+    }
+
+    private void step() {
+        Walk present = walk;
+        if (present == null) {
+            present = waiting.values().iterator().next();
+            waiting.remove(present.cache);
+            present.region.recency.cursor = present.region.recency.coldest();
+        }
+        Line line = present.region.recency.cursor;
+        if (line == null || line.lastUse > present.lastUse) {
+            walk = null;
+        } else {
+            walk = present;
+            present.region.recency.cursor = line.warmer;
+            releaseIfOf(present.cache, line);
+        }
+    }
+
+    private void releaseIfOf(String cache, Line line) {
+        if (line.isEvictable()
+                && !CacheKeys.isGenerationKey(line.key)
+                && CacheKeys.region(line.key).equals(cache)) {
+            release.accept(line);
+        }
+    }
+
+    /** Runs a step in a later turn. */
+    void later(Runnable step) {
+        context.timers.schedule(context.now + PAUSE_NANOS, step);
+    }
+}
