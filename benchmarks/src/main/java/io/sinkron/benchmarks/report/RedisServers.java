@@ -34,7 +34,8 @@ record RedisServers(String uri, String syncedUri) {
                 given.isEmpty() ? startOne("everysec", directory) : given, startOne("always", directory));
     }
 
-    private static String startOne(String sync, Path directory) throws InterruptedException {
+    /** Starts one server with this {@code appendfsync}, and returns its URI. */
+    static String startOne(String sync, Path directory) throws InterruptedException {
         try {
             int port = LoopbackCluster.freePorts(1).get(0);
             List<String> command = new ArrayList<>(List.of("redis-server", "--port", Integer.toString(port)));

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 
 /**
  * Measures server processes, runs the contests, and writes a page to {@code benchmarks/target/report}. {@code --short}
- * has all marks but those of {@code overload}, and takes about 30 minutes; {@code docs/benchmarks.md} quotes from such
+ * has all marks but those of {@code overload} and {@code scale}, and takes about 30 minutes; {@code docs/benchmarks.md} quotes from such
  * a run.
  *
  * <pre>
@@ -125,6 +125,7 @@ public final class Report {
         part(CacheBesideQueue.NAME, CacheBesideQueue.TITLE, CacheBesideQueue::measure);
         part(Copies.NAME, Copies.TITLE, () -> Copies.measure(directory, LOG));
         overload();
+        scale(directory);
         RedisServers redis = RedisServers.start(givenRedis, directory);
         if (!redis.uri().isEmpty()) {
             page.addCondition("Redis " + redis.version() + ".");
@@ -148,6 +149,17 @@ public final class Report {
         }
         if (!chart.isEmpty()) {
             page.addChart("overload", "Successful calls under overload", chart.svg());
+        }
+    }
+
+    private void scale(Path directory) throws IOException, InterruptedException {
+        for (int divisor : List.of(10, 1)) {
+            for (ScaleLoad load : ScaleLoad.all(divisor)) {
+                String name = "scale-" + load.name + (divisor == 1 ? "-full" : "-tenth");
+                if (isChosen(name, false)) {
+                    part(name, load.title, () -> Scale.measure(load, Files.createDirectory(directory.resolve(name))));
+                }
+            }
         }
     }
 

@@ -31,11 +31,12 @@ final class Servers implements AutoCloseable {
     /** A file for the output of the servers, which is otherwise discarded. */
     private static final String LOG = System.getProperty("sinkron.serverLog");
 
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(300);
     private static final long RETRY_MILLIS = 20;
 
     private final List<String> program;
     private final IntUnaryOperator proxy;
+    private final List<String> options;
     private final Process[] processes = new Process[NODES];
 
     /** The HTTP ports, then those between the nodes. */
@@ -59,7 +60,14 @@ final class Servers implements AutoCloseable {
 
     /** Starts servers that members and Java clients reach through the port that a function returns for the real one. */
     Servers(List<String> program, IntUnaryOperator proxy) throws IOException, InterruptedException {
+        this(program, proxy, List.of());
+    }
+
+    /** Starts servers with further options of the command {@code server}. */
+    Servers(List<String> program, IntUnaryOperator proxy, List<String> options)
+            throws IOException, InterruptedException {
         this.program = program;
+        this.options = options;
         this.proxy = proxy;
         try {
             startAll();
@@ -85,7 +93,7 @@ final class Servers implements AutoCloseable {
         return List.of("env", "JAVA_HOME=" + System.getProperty("java.home"), LAUNCHER.toString());
     }
 
-    private static String id(int node) {
+    static String id(int node) {
         return "n" + (node + 1);
     }
 
@@ -100,6 +108,7 @@ final class Servers implements AutoCloseable {
                 command.addAll(List.of("--bind", "127.0.0.1:" + ports.get(NODES + i)));
                 command.addAll(List.of("--http", "127.0.0.1:" + ports.get(i)));
                 command.addAll(List.of("--data-dir", directory.resolve(id(i)).toString()));
+                command.addAll(options);
                 processes[i] = new ProcessBuilder(command)
                         .redirectErrorStream(true)
                         .redirectOutput(LOG == null ? Redirect.DISCARD : Redirect.appendTo(new File(LOG)))
@@ -166,6 +175,11 @@ final class Servers implements AutoCloseable {
         int from = json.indexOf(':', at) + 1;
         int comma = json.indexOf(',', from);
         return json.substring(from, comma < 0 ? json.lastIndexOf('}') : comma);
+    }
+
+    /** Deletes the data directory of a server that has stopped. */
+    void eraseDisk(int node) throws IOException {
+        LoopbackCluster.deleteTree(directory.resolve(id(node)));
     }
 
     Process process(int node) {
