@@ -1,6 +1,7 @@
 package io.sinkron.transport.netty;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -270,6 +271,27 @@ class MembersTest {
             one.transport.peers(Map.of(N1, "", N2, text(other)));
             one.untilItReaches(two);
             Node.await("the right address is reported", () -> text(two).equals(one.reached.get(N2)));
+        }
+    }
+
+    @Test
+    void aNewAddressInTheOptionsIsTriedOnceAlthoughTheOldOneWorks() throws Exception {
+        try (RawServer service = new RawServer()) {
+            NettyTransportOptions options = NettyTransportOptions.of("127.0.0.1", 0, Map.of(N2, service.address()));
+            try (Node two = Node.start("n2", options);
+                    Node one = Node.start("n1", options)) {
+                two.transport.connect(N1, NOWHERE);
+                RawServer.Incoming tooEarly = service.accept(RawPeer.CONTROL);
+                one.transport.peers(Map.of(N1, "", N2, text(two)));
+                tooEarly.socket.close();
+                service.accept(RawPeer.DATA).socket.close();
+
+                // The new address fails again, so the link settles on the old one.
+                service.accept(RawPeer.CONTROL).socket.close();
+                Node.await("both lanes are up", () -> one.transport.stats().connectedOut() == 2);
+                one.untilItReaches(two);
+                assertFalse(one.reached.containsKey(N2));
+            }
         }
     }
 
