@@ -113,6 +113,14 @@ final class ServerCommand implements Callable<Integer> {
     private Set<String> httpNames = Set.of();
 
     @Option(
+            names = "--http-advertise",
+            converter = OptionValues.Name.class,
+            paramLabel = "HOST",
+            description = "The host name at which the other servers call this member's HTTP API. Default: the host"
+                    + " in --http, or this node's host in --peers if --http is a wildcard address.")
+    private String advertisedHost;
+
+    @Option(
             names = "--data-dir",
             paramLabel = "DIR",
             description = "The directory for the node's data, which is created if it is missing. A client ignores it.")
@@ -254,7 +262,11 @@ final class ServerCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), "Invalid value for option '--cluster': " + e.getMessage());
         }
         NodeConfig.Part part = part(self);
-        return new NodeConfig(cluster, self, part, http, HttpLimits.DEFAULT, httpNames(), security(), cache(part));
+        httpNames.forEach(name -> requireHost(name, "--http-names"));
+        Optional<String> advertised = Optional.ofNullable(advertisedHost);
+        advertised.ifPresent(name -> requireHost(name, "--http-advertise"));
+        return new NodeConfig(
+                cluster, self, part, http, HttpLimits.DEFAULT, httpNames, security(), cache(part), advertised);
     }
 
     private CacheCapacity cache(NodeConfig.Part part) {
@@ -411,15 +423,12 @@ final class ServerCommand implements Callable<Integer> {
         return security;
     }
 
-    private Set<String> httpNames() {
-        for (String name : httpNames) {
-            if (!OriginCheck.isHost(name)) {
-                throw new ParameterException(
-                        spec.commandLine(),
-                        "Invalid value for option '--http-names': '" + name
-                                + "' is not a host name; leave out the scheme and the port");
-            }
+    private void requireHost(String name, String option) {
+        if (!OriginCheck.isHost(name)) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "Invalid value for option '" + option + "': '" + name
+                            + "' is not a host name; leave out the scheme and the port");
         }
-        return httpNames;
     }
 }

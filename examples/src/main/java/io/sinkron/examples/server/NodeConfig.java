@@ -25,6 +25,7 @@ import java.util.stream.Stream;
  * @param httpNames host names under which its HTTP API is reached, beside those in the addresses above
  * @param security TLS and tokens
  * @param cache the limits of its local cache copies
+ * @param advertisedHost the host at which other servers call a member's HTTP API; empty to derive it from its addresses
  */
 public record NodeConfig(
         String cluster,
@@ -34,7 +35,8 @@ public record NodeConfig(
         HttpLimits limits,
         Set<String> httpNames,
         Security security,
-        CacheCapacity cache) {
+        CacheCapacity cache,
+        Optional<String> advertisedHost) {
     /** The name of a cluster that is given none. */
     public static final String DEFAULT_CLUSTER = "sinkron";
 
@@ -59,7 +61,7 @@ public record NodeConfig(
             HttpLimits limits,
             Set<String> httpNames,
             Security security) {
-        this(cluster, id, part, http, limits, httpNames, security, CacheCapacity.DEFAULT);
+        this(cluster, id, part, http, limits, httpNames, security, CacheCapacity.DEFAULT, Optional.empty());
     }
 
     /** The part of a node in its cluster. */
@@ -126,6 +128,7 @@ public record NodeConfig(
     Set<String> ownHosts() {
         Set<String> hosts = new TreeSet<>(httpNames);
         hosts.add(http.host());
+        advertisedHost.ifPresent(hosts::add);
         part.addresses().forEach(address -> hosts.add(address.host()));
         return hosts;
     }

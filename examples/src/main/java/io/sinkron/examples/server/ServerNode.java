@@ -140,14 +140,16 @@ public final class ServerNode implements AutoCloseable {
 
     private static Sinkron.Builder member(NodeConfig config, NodeConfig.Member member, HostPort http)
             throws StartException {
+        HostPort advertised = config.advertisedHost()
+                .map(host -> new HostPort(host, http.port()))
+                .orElseGet(() -> member.reachable(config.id(), http));
         Sinkron.Builder builder = Sinkron.builder()
                 .cluster(config.cluster())
                 .node(config.id().value())
                 .dataDirectory(member.dataDirectory())
                 .cacheCapacity(config.cache().entries(), config.cache().bytes())
                 .stateBudget(member.stateBudgetBytes())
-                .metadata(Map.of(
-                        Api.HTTP_ADDRESS, member.reachable(config.id(), http).toString()));
+                .metadata(Map.of(Api.HTTP_ADDRESS, advertised.toString()));
         member.upgradeDelay().ifPresent(builder::upgradeDelay);
         builder.earlyElections(member.earlyElections());
         Map<String, String> addresses = new TreeMap<>();

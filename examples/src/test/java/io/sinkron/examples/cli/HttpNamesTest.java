@@ -14,11 +14,16 @@ class HttpNamesTest {
     @ParameterizedTest
     @ValueSource(strings = {"http://a.example", "a.example:8081", "a.example,,b.example", "a b", "*"})
     void invalidHostNamesAreRefused(String names) {
+        assertRefused("SINKRON_HTTP_NAMES", names, "--http-names");
+        assertRefused("SINKRON_HTTP_ADVERTISE", names, "--http-advertise");
+    }
+
+    private static void assertRefused(String variable, String names, String option) {
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(err, true, StandardCharsets.UTF_8);
         String[] arguments = {"server", "--id", "n1", "--peers", "n1=127.0.0.1:1", "--data-dir", "/none"};
-        assertEquals(2, Cli.run(arguments, Map.of("SINKRON_HTTP_NAMES", names), out, out));
+        assertEquals(2, Cli.run(arguments, Map.of(variable, names), out, out));
         String line = err.toString(StandardCharsets.UTF_8);
-        assertTrue(line.contains("--http-names") && line.lines().count() == 1, line);
+        assertTrue(line.contains(option) && line.lines().count() == 1, line);
     }
 }

@@ -105,6 +105,20 @@ class StartAndEndTest {
     }
 
     @Test
+    void theAdvertisedHostIsAnnouncedAndAccepted() throws Exception {
+        try (Program server = server("--http", "127.0.0.1:0", "--http-advertise", "n1.example")) {
+            ApiCaller api = awaitReady(server);
+            int port = Integer.parseInt(api.url().substring(api.url().lastIndexOf(':') + 1));
+            assertEquals(
+                    "n1.example:" + port,
+                    api.call("GET", "/cluster").body().at("/members/0/http").asText());
+            try (RawConnection client = new RawConnection(port)) {
+                assertEquals(200, status(client, "n1.example", ""));
+            }
+        }
+    }
+
+    @Test
     void foreignHostsAndOriginsAreRefused() throws Exception {
         try (Program server = server("--http", "127.0.0.1:0", "--http-names", "sinkron,Proxy.Example")) {
             String ready = server.awaitLine(line -> line.startsWith("ready "), PATIENCE);
