@@ -32,11 +32,14 @@ final class StaticFiles implements Handler {
             "woff2", "font/woff2",
             "txt", "text/plain; charset=utf-8");
 
+    /** The hash of the script in {@code index.html}. If the script changes, the browser's console prints the new hash. */
+    private static final String INLINE_SCRIPT = "'sha256-fXnKqLOSGr/xnMvJyeBADeR89l9AUlYoqeJ9q41H1sM='";
+
     /** The pages use nothing from elsewhere, and no other page may show them in a frame. */
     private static final Map<String, String> HEADERS = Map.of(
             "Content-Security-Policy",
             "default-src 'self'; img-src 'self' data:; object-src 'none'; base-uri 'none'; form-action 'none';"
-                    + " frame-ancestors 'none'",
+                    + " frame-ancestors 'none'; script-src 'self' " + INLINE_SCRIPT,
             "X-Content-Type-Options",
             "nosniff",
             "Referrer-Policy",

@@ -790,14 +790,35 @@ class DashboardTest {
     @Test
     void theDashboardLoadsThroughAProxyThatAlternatesBetweenTwoReleases(@TempDir Path own) throws Exception {
         try (MixedReleases proxy = new MixedReleases(nodes.node(0).url(), own)) {
+            String url = proxy.serve("");
             for (boolean isPageOfLaterRelease : new boolean[] {false, true}) {
                 proxy.beginWith(isPageOfLaterRelease);
-                browser.open(proxy.url() + "/#cluster", WIDE);
+                browser.open(url + "/#cluster", WIDE);
                 browser.awaitText(".status", "asked n1");
                 browser.awaitText("td", "follower");
                 go("jobs", "h1", "job");
                 noScriptHasFailed();
             }
+            open("waits", WIDE, "h1", "");
+        }
+    }
+
+    @Test
+    void theDashboardLoadsUnderAPathPrefixWithoutTheFinalSlash(@TempDir Path own) throws Exception {
+        try (MixedReleases proxy = new MixedReleases(nodes.node(0).url(), own)) {
+            String url = proxy.serve("/tools/sinkron");
+            for (String end : List.of("", "/", "/index.html")) {
+                browser.open(url + end + "?a=b#cluster", WIDE);
+                browser.awaitText("td", "follower");
+                assertEquals(
+                        url + (end.isEmpty() ? "/" : end) + "?a=b#cluster",
+                        browser.evaluate("location.href").asText());
+            }
+            assertEquals(
+                    List.of(),
+                    browser.errors().stream()
+                            .filter(error -> !error.contains("/tools/style.css"))
+                            .toList());
             open("waits", WIDE, "h1", "");
         }
     }

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /**
  * A proxy in the middle of a rolling upgrade. It fetches the dashboard's page from one release and its script from the
  * other, and then alternates. The later release is a server process in whose files a function and an element have other
- * names.
+ * names. Like an ingress, the proxy can serve them under a path prefix, which it strips.
  */
 final class MixedReleases implements AutoCloseable {
     private static final String FOLDER = "io/sinkron/examples/dashboard";
@@ -59,12 +59,13 @@ final class MixedReleases implements AutoCloseable {
         String ready = server.awaitLine(line -> line.startsWith("ready "), Duration.ofMinutes(2));
         later = "http://" + ready.substring(ready.lastIndexOf('=') + 1);
         proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        proxy.createContext("/", this::forward);
         proxy.start();
     }
 
-    String url() {
-        return "http://127.0.0.1:" + proxy.getAddress().getPort();
+    /** Starts to forward the paths with this prefix, which may be empty, and returns their URL. */
+    String serve(String prefix) {
+        proxy.createContext(prefix.isEmpty() ? "/" : prefix, exchange -> forward(exchange, prefix));
+        return "http://127.0.0.1:" + proxy.getAddress().getPort() + prefix;
     }
 
     /** Chooses the release that serves the next page. */
@@ -72,18 +73,17 @@ final class MixedReleases implements AutoCloseable {
         turn.set(isLater ? 1 : 0);
     }
 
-    private void forward(HttpExchange exchange) throws IOException {
+    private void forward(HttpExchange exchange, String prefix) throws IOException {
         try (exchange) {
-            String path = exchange.getRequestURI().getPath();
+            URI target = URI.create(exchange.getRequestURI().toString().replaceFirst(prefix + "/?", "/"));
+            String path = target.getPath();
             if (path.equals("/events")) {
                 exchange.sendResponseHeaders(503, -1); // the stream would occupy the proxy's only thread
                 return;
             }
             boolean isLater = (path.equals("/") || path.endsWith(".js")) && turn.getAndIncrement() % 2 == 1;
-            HttpURLConnection call =
-                    (HttpURLConnection) URI.create((isLater ? later : present) + exchange.getRequestURI())
-                            .toURL()
-                            .openConnection(Proxy.NO_PROXY);
+            HttpURLConnection call = (HttpURLConnection)
+                    URI.create((isLater ? later : present) + target).toURL().openConnection(Proxy.NO_PROXY);
             int status = call.getResponseCode();
             for (String field : List.of("Content-Type", "Content-Security-Policy")) {
                 if (call.getHeaderField(field) != null) {
