@@ -1,6 +1,6 @@
 # A stateless Deployment of clients, beside the three members of sinkron.yaml:
 # kubectl apply -f examples/kubernetes/sinkron.yaml -f examples/kubernetes/clients.yaml
-# The server stands for your application, which calls Sinkron.client().servers("sinkron:7401").
+# The server stands for your application, which calls Sinkron.client().servers("sinkron-client:7401").
 apiVersion: v1
 kind: Service
 metadata:
@@ -52,14 +52,17 @@ spec:
           image: sinkron:0.9.0
           imagePullPolicy: IfNotPresent
           env:
-            # The members' headless service: one name for all their addresses.
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
+            # In another namespace than the members', append theirs: sinkron-client.production:7401.
             - name: SINKRON_SERVERS
-              value: sinkron:7401
+              value: sinkron-client:7401
             - name: SINKRON_HTTP
               value: 0.0.0.0:8081
-            # The names under which the API is reached; "default" is the namespace.
+            # The names under which the API is reached.
             - name: SINKRON_HTTP_NAMES
-              value: web-http,web-http.default,web-http.default.svc,web-http.default.svc.cluster.local
+              value: web-http,web-http.$(NAMESPACE),web-http.$(NAMESPACE).svc,web-http.$(NAMESPACE).svc.cluster.local
           ports:
             - {name: http, containerPort: 8081}
           resources:

@@ -1,13 +1,15 @@
 # A pod that has the volume and the variables of a stopped member, for the commands that change a data directory:
 #   sed s/MEMBER/sinkron-0/ examples/kubernetes/maintenance/pod.yaml | kubectl apply -f -
-# docs/kubernetes.md has the recipes. Keep the image and SINKRON_PEERS as in your StatefulSet.
+# Keep the image and SINKRON_PEERS as in your StatefulSet.
+# render.sh generates this file from the chart. docs/kubernetes.md explains it.
 apiVersion: v1
 kind: Pod
 metadata:
   name: maintenance
 spec:
-  enableServiceLinks: false
   terminationGracePeriodSeconds: 1
+  # Kubernetes would add variables such as SINKRON_HTTP_PORT, which look like options.
+  enableServiceLinks: false
   securityContext:
     runAsNonRoot: true
     runAsUser: 10001
@@ -19,22 +21,29 @@ spec:
     - name: sinkron
       image: sinkron:0.9.0
       imagePullPolicy: IfNotPresent
-      command: [sleep, infinity]
-      env:
-        - name: SINKRON_ID
-          value: MEMBER
-        - name: SINKRON_PEERS
-          value: sinkron-0=sinkron-0.sinkron:7401,sinkron-1=sinkron-1.sinkron:7401,sinkron-2=sinkron-2.sinkron:7401
-        # A restore and a recovery need as much heap as a member.
-        - name: SINKRON_JAVA_OPTS
-          value: -XX:MaxRAMPercentage=70
-      resources:
-        requests: {cpu: 250m, memory: 512Mi}
-        limits: {memory: 512Mi}
       securityContext:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true
         capabilities: {drop: [ALL]}
+      command: [sleep, infinity]
+      env:
+        - name: SINKRON_ID
+          value: MEMBER
+        - name: NAMESPACE
+          valueFrom:
+            fieldRef: {fieldPath: metadata.namespace}
+        # The members' own Services. Clients learn these addresses, so they must be valid in every namespace.
+        - name: SINKRON_PEERS
+          value: sinkron-0=sinkron-0.$(NAMESPACE).svc:7401,sinkron-1=sinkron-1.$(NAMESPACE).svc:7401,sinkron-2=sinkron-2.$(NAMESPACE).svc:7401
+        # A restore and a recovery need as much heap as a member.
+        - name: SINKRON_JAVA_OPTS
+          value: "-XX:MaxRAMPercentage=70"
+      resources:
+        limits:
+          memory: 512Mi
+        requests:
+          cpu: 250m
+          memory: 512Mi
       volumeMounts:
         - {name: data, mountPath: /var/lib/sinkron}
         - {name: tmp, mountPath: /tmp}

@@ -58,6 +58,7 @@ class ShopClusterIT {
                 "--spring.profiles.active=members",
                 "--HOSTNAME=shop-" + number,
                 "--sinkron.members=shop-0=%s,shop-1=%s,shop-2=%s".formatted(addresses.toArray()),
+                "--sinkron.bind=" + addresses.get(number % addresses.size()), // a client ignores it
                 "--sinkron.data-directory=" + directory.resolve("shop-" + number));
     }
 

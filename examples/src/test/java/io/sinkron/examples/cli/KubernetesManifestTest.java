@@ -3,6 +3,7 @@ package io.sinkron.examples.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -84,10 +85,18 @@ class KubernetesManifestTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"sinkron", "shop"})
-    void thePeersAreTheFirstPodsOfTheSet(String name) {
+    void thePeersArePermanentAddressesOfTheFirstPods(String name) {
         SortedMap<NodeId, HostPort> pods = new TreeMap<>();
         for (int i = 0; i < MEMBERS; i++) {
-            pods.put(NodeId.of(name + "-" + i), HostPort.parse(name + "-" + i + "." + name + ":7401"));
+            pods.put(NodeId.of(name + "-" + i), HostPort.parse(name + "-" + i + ".$(NAMESPACE).svc:7401"));
+            JsonNode service = specs.get("Service " + name + "-" + i);
+            assertFalse(service.has("clusterIP"));
+            assertTrue(service.get("publishNotReadyAddresses").asBoolean());
+            assertEquals(
+                    name + "-" + i,
+                    service.get("selector")
+                            .get("statefulset.kubernetes.io/pod-name")
+                            .asText());
         }
         assertEquals(
                 pods,
@@ -109,6 +118,7 @@ class KubernetesManifestTest {
     void statelessClientsFindTheMembersByTheirService() {
         HostPort servers = HostPort.parse(environment("Deployment web").get("SINKRON_SERVERS"));
         JsonNode service = specs.get("Service " + servers.host());
+        assertFalse(service.has("clusterIP"));
         assertEquals(specs.get("StatefulSet sinkron").at("/template/metadata/labels"), service.get("selector"));
         assertEquals(service.at("/ports/0/port").asInt(), servers.port());
         assertNotEquals(service.get("selector"), specs.get("Deployment web").at("/template/metadata/labels"));
@@ -132,7 +142,9 @@ class KubernetesManifestTest {
         PrintStream out = new PrintStream(help, true, StandardCharsets.UTF_8);
         assertEquals(0, Cli.run(new String[] {"server", "--help"}, Map.of(), out, out));
         String options = help.toString(StandardCharsets.UTF_8);
-        for (String variable : environment(workload).keySet()) {
+        Map<String, String> variables = environment(workload);
+        assertNotNull(variables.remove("NAMESPACE"));
+        for (String variable : variables.keySet()) {
             String option =
                     variable.replaceFirst("SINKRON_", "--").replace('_', '-').toLowerCase(Locale.ROOT);
             assertTrue(options.matches("(?s).*" + option + "[=\\s].*"), variable + " is no option of: " + options);
@@ -185,7 +197,7 @@ class KubernetesManifestTest {
         assertEquals(container("StatefulSet sinkron").get("image"), pod.at("/spec/containers/0/image"));
         assertEquals(
                 environment("StatefulSet sinkron").get("SINKRON_PEERS"),
-                pod.at("/spec/containers/0/env/1/value").asText());
+                pod.at("/spec/containers/0/env/2/value").asText());
         assertEquals(
                 specs.get("StatefulSet sinkron").at("/template/spec/securityContext"), pod.at("/spec/securityContext"));
     }
@@ -196,7 +208,8 @@ class KubernetesManifestTest {
         JsonNode apart = specs.get("StatefulSet " + name).at("/template/spec/affinity/podAntiAffinity");
         assertTrue(apart.path("requiredDuringSchedulingIgnoredDuringExecution").isMissingNode());
         assertEquals(
-                1, apart.get("preferredDuringSchedulingIgnoredDuringExecution").size());
+                List.of("kubernetes.io/hostname", "topology.kubernetes.io/zone"),
+                apart.get("preferredDuringSchedulingIgnoredDuringExecution").findValuesAsText("topologyKey"));
     }
 
     @ParameterizedTest

@@ -1,0 +1,26 @@
+# Fails if a rollout of the StatefulSet $NAME with $MEMBERS pods could cost the cluster its majority.
+set -euo pipefail
+
+refuse() {
+  echo "$1 To skip this check, pass --no-hooks to helm."
+  exit 1
+}
+
+if ! status=$(sinkron cluster status); then
+  # Tools that only render the chart also run this hook before the first installation.
+  [[ $IS_UPGRADE == true ]] || getent hosts "$NAME-http" >/dev/null || exit 0
+  refuse "The cluster does not answer, so its members are unknown."
+fi
+echo "$status"
+
+while read -r id _ live _; do
+  [[ $id =~ ^$NAME-([0-9]+)$ ]] || continue
+  number=${BASH_REMATCH[1]}
+  if ((number >= MEMBERS)); then
+    refuse "members is $MEMBERS, but $id is still a member. Run 'sinkron cluster remove $id' first."
+  fi
+  # The last pod may be down, as after a failed upgrade, because a rollout begins with it and waits until it is ready.
+  if [[ $live == no ]] && ((number < MEMBERS - 1)); then
+    refuse "$id is down, and a rollout would stop a second member. Repair $id first."
+  fi
+done <<<"$status"

@@ -1,0 +1,174 @@
+{{- $name := include "sinkron.name" . -}}
+{{- $secrets := list .Values.tls.secret .Values.tokens.secret | compact | uniq -}}
+{{- $probeScheme := empty .Values.tls.secret | ternary "" ", scheme: HTTPS" -}}
+{{- $ownHost := print "$(SINKRON_ID)." $name -}}
+{{- $hosts := list -}}
+{{- range $host := list (print $name "-http") "$(SINKRON_ID)" -}}
+  {{- range list "" ".$(NAMESPACE)" ".$(NAMESPACE).svc" (print ".$(NAMESPACE).svc." $.Values.clusterDomain) -}}
+    {{- $hosts = print $host . | append $hosts -}}
+  {{- end -}}
+{{- end -}}
+{{- range until (int .Values.members) -}}
+  {{- $hosts = printf "%s-%d.%s" $name . $name | append $hosts -}}
+{{- end -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+spec:
+  serviceName: {{ $name }}
+  replicas: {{ .Values.members }}
+  # A new cluster waits for all its members. The default would start the second pod only when the first is ready.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {app: {{ $name }}}
+  template:
+    metadata:
+      labels: {app: {{ $name }}}
+      {{- with .Values.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
+    spec:
+      # A node that stops hands its work over first.
+      terminationGracePeriodSeconds: 45
+      {{- include "sinkron.pod" . | nindent 6 }}
+      {{- with .Values.scheduling.topologySpreadConstraints }}
+      topologySpreadConstraints: {{ toJson . }}
+      {{- end }}
+      affinity:
+        {{- with .Values.scheduling.affinity }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- if not (hasKey .Values.scheduling.affinity "podAntiAffinity") }}
+        podAntiAffinity:
+          {{- if .Values.scheduling.requireSeparateMachines }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app: {{ $name }}}
+          {{- end }}
+          # Preferred, so that all members start on a single machine too. Require separate machines in production.
+          preferredDuringSchedulingIgnoredDuringExecution:
+            {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: {{ . }}
+                labelSelector:
+                  matchLabels: {app: {{ $name }}}
+            {{- end }}
+        {{- end }}
+      containers:
+        - name: sinkron
+          {{- include "sinkron.container" . | nindent 10 }}
+          env:
+            - name: SINKRON_ID
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            {{- include "sinkron.clusterVariables" . | nindent 12 }}
+            - name: SINKRON_BIND
+              value: 0.0.0.0:7401
+            - name: SINKRON_HTTP
+              value: 0.0.0.0:8081
+            # The names by which callers reach the API.
+            - name: SINKRON_HTTP_NAMES
+              value: {{ concat $hosts .Values.httpNames | join "," }}
+            # The name by which the other servers call it. With TLS, the certificate must contain this name.
+            - name: SINKRON_HTTP_ADVERTISE
+              value: {{ get .Values.options "http-advertise" | default $ownHost }}
+            - name: SINKRON_DATA_DIR
+              value: /var/lib/sinkron/data
+            {{- if .Values.tls.secret }}
+            # For commands that you run in the pod. The second URL serves certificates without the loopback address.
+            - name: SINKRON_URL
+              value: https://127.0.0.1:8081,https://$(SINKRON_HTTP_ADVERTISE):8081
+            - name: SINKRON_TLS_CERT
+              value: /etc/sinkron/{{ .Values.tls.certificate }}
+            - name: SINKRON_TLS_KEY
+              value: /etc/sinkron/{{ .Values.tls.key }}
+            {{- end }}
+            {{- if $secrets }}
+            {{- include "sinkron.accessVariables" . | trim | nindent 12 }}
+            {{- end }}
+            {{- if .Values.redis.secret }}
+            - name: SINKRON_REDIS
+              valueFrom:
+                secretKeyRef: {name: {{ quote .Values.redis.secret }}, key: {{ quote .Values.redis.key }}}
+            {{- end }}
+            {{- with .Values.javaOptions }}
+            - name: SINKRON_JAVA_OPTS
+              value: {{ quote . }}
+            {{- end }}
+            {{- range $option, $value := omit .Values.options "http-advertise" }}
+            - name: SINKRON_{{ upper $option | replace "-" "_" }}
+              {{- /* Without toJson, Helm would print 3600000 as 3.6e+06. */}}
+              value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+            {{- end }}
+          ports:
+            - {name: peers, containerPort: 7401}
+            - {name: http, containerPort: 8081}
+          # The heap takes 70 % of the memory limit. Set no CPU limit, because a throttled member loses its lease.
+          resources:
+            {{- toYaml .Values.resources | nindent 12 }}
+          # Reading a long log takes a while.
+          startupProbe:
+            httpGet: {path: /health/live, port: http{{ $probeScheme }}}
+            periodSeconds: 5
+            failureThreshold: 120
+          # A node that waits for the others is not ready, but it must not be killed for that.
+          livenessProbe:
+            httpGet: {path: /health/live, port: http{{ $probeScheme }}}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          # Locks only: while Redis is away, holders must still reach their locks.
+          readinessProbe:
+            httpGet: {path: "/health/ready?service=locks", port: http{{ $probeScheme }}}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          # Kubernetes needs a moment to take a pod out of its Services. The node answers until then.
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, "5"]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/sinkron}
+            - {name: tmp, mountPath: /tmp}
+            {{- if $secrets }}
+            # Without subPath, so that a node sees renewed certificates and tokens.
+            - {name: secret, mountPath: /etc/sinkron, readOnly: true}
+            {{- end }}
+            {{- if .Values.redis.secret }}
+            - {name: redis, mountPath: /etc/redis, readOnly: true}
+            {{- end }}
+      volumes:
+        - name: tmp
+          emptyDir: {}
+        {{- if $secrets }}
+        - name: secret
+          # The mode 0440: the pod's group reads the files.
+          {{- if rest $secrets }}
+          projected:
+            defaultMode: 288
+            sources:
+              {{- range $secrets }}
+              - secret: {name: {{ quote . }}}
+              {{- end }}
+          {{- else }}
+          secret: {secretName: {{ first $secrets | quote }}, defaultMode: 288}
+          {{- end }}
+        {{- end }}
+        {{- with .Values.redis.secret }}
+        - name: redis
+          secret: {secretName: {{ quote . }}, defaultMode: 288}
+        {{- end }}
+  # Kubernetes keeps these claims when the StatefulSet is scaled down or deleted.
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ .Values.storage.size }}}

@@ -1,0 +1,303 @@
+package io.sinkron.examples.kubernetes;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.sinkron.Manual;
+import io.sinkron.examples.testkit.Release;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Runs the chart, the manifests and the recipes of {@code docs/kubernetes.md} in the cluster of {@code KUBECONFIG}, while
+ * an {@link Application} uses them. Run it with {@code .ci/run kubernetes}.
+ */
+@Tag("long")
+@Tag("kubernetes")
+@Timeout(1800)
+class KubernetesTest {
+    private static final String REPOSITORY = System.getProperty("sinkron.image.repository", "sinkron");
+    private static final String CHART = "examples/kubernetes/chart";
+    private static final String UPGRADE = "helm upgrade sinkron " + CHART + " --reuse-values ";
+    private static final String UNINSTALL =
+            "helm uninstall sinkron; kubectl wait --for=delete pod -l app=sinkron --timeout=2m";
+    private static final String ROLLOUT = "kubectl rollout status statefulset sinkron";
+    private static final String CLI = "kubectl exec sinkron-0 -- sinkron ";
+
+    @TempDir
+    private Path folder;
+
+    private final List<Namespace> namespaces = new ArrayList<>();
+    private Namespace members;
+
+    @BeforeEach
+    void copyManifests() throws Exception {
+        members = newNamespace();
+        members.run("""
+                mkdir examples previous application
+                cp -r '%1$s/examples/kubernetes' examples
+                git -C '%1$s' archive %2$s:examples/kubernetes | tar -x -C previous
+                sed -E -i.original 's#(image|repository): sinkron#\\1: %3$s#' {previous,examples/kubernetes,%4$s}/*.yaml
+                """.formatted(Manual.ROOT.toAbsolutePath(), Release.LATEST.commit(), REPOSITORY, CHART));
+        try (InputStream code = Application.class.getResourceAsStream("Application.class")) {
+            Files.copy(code, folder.resolve("application/Application.class"));
+        }
+    }
+
+    @AfterEach
+    void deleteNamespaces() throws Exception {
+        for (Namespace namespace : namespaces) {
+            namespace.delete();
+        }
+    }
+
+    @Test
+    void aClientInAnotherNamespaceWorksThroughARestartANewVolumeAndResizing() throws Exception {
+        play("Install");
+        Namespace clients = newNamespace();
+        startApplication(clients, "sinkron-client." + members.name(), "sinkron");
+        play("Restart and upgrade");
+
+        damageLog("sinkron-2");
+        members.assertFails(recipe("Restart and upgrade").get(0), "timed out");
+        members.run(UPGRADE); // a rollout would begin with the pod that is down
+        play("Replace a damaged volume");
+        awaitHealthy(3);
+
+        play("Grow to five members");
+        awaitHealthy(5);
+        clients.run("kubectl exec application -- bash -ec 'for n in {0..4}; do : </dev/tcp/sinkron-$n." + members.name()
+                + ".svc/7401; done'");
+        assertCheckRefuses(UPGRADE + "--set members=3", "sinkron-3 is still a member");
+        assertCheckRefuses("helm rollback sinkron 1", "sinkron-3 is still a member");
+        members.run("helm rollback sinkron $(helm history sinkron | grep deployed | cut -f 1)");
+        play("Shrink to three members");
+        awaitHealthy(3);
+        verifyApplication(clients);
+    }
+
+    @Test
+    void dataSurvivesTheSwitchToTlsAndAScheduledBackupRestoresIt() throws Exception {
+        play("Install");
+        send("early");
+        members.run(UNINSTALL);
+        members.assertFails(recipe("Install").get(0) + " --set members=1", "belongs to a larger cluster");
+        createCredentials("IP:127.0.0.1,");
+        play("Use TLS and tokens");
+        startApplication(members, "sinkron-client", "sinkron");
+        members.apply("""
+                apiVersion: v1
+                kind: PersistentVolumeClaim
+                metadata: {name: backups}
+                spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+                """);
+        play("Schedule backups");
+        members.run(UPGRADE + "--set backup.keep=2,options.log-format=json; " + ROLLOUT);
+        for (String job : List.of("first", "second", "third")) {
+            send(job);
+            members.run("kubectl create job --from=cronjob/sinkron-backup " + job);
+            members.run("kubectl wait --for=condition=Complete --timeout=3m job/" + job);
+        }
+        send("late");
+        verifyApplication(members);
+
+        play("Before you use the recipes");
+        for (String command : recipe("Fetch a scheduled backup")) {
+            if (command.startsWith("kubectl delete")) {
+                assertEquals("2", members.run("kubectl exec maintenance -- ls /var/lib/sinkron | grep -c ^sinkron-"));
+            }
+            members.run(command);
+        }
+        play("Restore");
+        awaitHealthy(3);
+        assertMessages("early", "first", "second", "third");
+    }
+
+    @Test
+    void aBackupIsRestoredAndADamagedSurvivorIsRecovered() throws Exception {
+        play("Install");
+        play("Before you use the recipes");
+        send("early");
+        play("Back up");
+        send("late");
+        long token = fencingToken();
+        play("Restore");
+        awaitHealthy(3);
+        assertTrue(fencingToken() > token);
+        send("restored");
+
+        damageLog("sinkron-1");
+        assertCheckRefuses(UPGRADE + "--set options.log-format=json", "sinkron-1 is down");
+        play("Repair a log");
+        play("Recover from a lost majority");
+        awaitHealthy(3);
+        assertMessages("early", "restored");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"sinkron.yaml", "secure.yaml"})
+    void thePreviousReleaseIsUpgradedAndRolledBack(String manifest) throws Exception {
+        boolean isSecure = manifest.equals("secure.yaml");
+        if (isSecure) {
+            createCredentials("");
+            members.run(recipe("Use TLS and tokens").get(1));
+        }
+        String applyPrevious = "kubectl apply -f previous/" + manifest + "; " + ROLLOUT;
+        String check = "kubectl exec sinkron-1 -- sinkron cluster check --url sinkron-0.sinkron:8081";
+        members.run(applyPrevious);
+        members.await(check);
+        startApplication(members, "sinkron", "sinkron");
+
+        for (String command : recipe("Without Helm")) {
+            members.run(command.replace("sinkron.yaml", manifest));
+        }
+        awaitHealthy(3);
+        members.await(check);
+        play("Back up");
+
+        members.run(applyPrevious);
+        members.await(check);
+        verifyApplication(members);
+    }
+
+    @Test
+    void aReleaseWithOtherNamesGrowsFromOneMember() throws Exception {
+        members.run("helm install shop " + CHART + " --wait --set members=1,cluster=staging");
+        startApplication(members, "shop-sinkron-client", "staging");
+        members.run("helm upgrade shop " + CHART + " --reuse-values --set members=3");
+        String cli = "kubectl exec shop-sinkron-0 -- sinkron ";
+        for (String member : List.of("shop-sinkron-1", "shop-sinkron-2")) {
+            members.run(cli + "cluster add " + member + " " + member + "." + members.name() + ".svc:7401");
+        }
+        members.run("kubectl rollout status statefulset shop-sinkron");
+        members.run(cli + "cache put a b --url shop-sinkron-http." + members.name() + ":8081");
+        verifyApplication(members);
+    }
+
+    @Test
+    void theTemplatesForApplicationsServe() throws Exception {
+        members.run("kubectl apply -f examples/kubernetes/sinkron.yaml -f examples/kubernetes/clients.yaml");
+        members.run("kubectl rollout status deployment web");
+        members.await(CLI + "cache put a b --url web-http." + members.name() + ".svc:8081");
+        members.run("kubectl delete statefulset/sinkron deployment/web");
+
+        members.run("sed 's/minReplicas: 3/minReplicas: 4/' examples/kubernetes/autoscaled.yaml | kubectl apply -f -");
+        members.await("kubectl wait --for=condition=Ready pod/shop-{0..3}");
+        members.await("kubectl exec shop-3 -- sinkron cluster check --url shop-http." + members.name() + ":8081");
+    }
+
+    private Namespace newNamespace() throws Exception {
+        Namespace namespace = new Namespace(folder);
+        namespaces.add(namespace);
+        return namespace;
+    }
+
+    /** Returns the commands under a heading of the manual. */
+    private static List<String> recipe(String heading) {
+        String section = Manual.file("docs/kubernetes.md").split("## " + heading + "\n", -1)[1];
+        return section.split("```", -1)[1].replace("\\\n", "").strip().lines().toList();
+    }
+
+    private void play(String heading) throws Exception {
+        for (String command : recipe(heading)) {
+            members.run(command);
+        }
+    }
+
+    /** Follows the security guide. The members' certificate gets this address, and the names that the manual asks for. */
+    private void createCredentials(String address) throws Exception {
+        String names = "DNS:sinkron-http,DNS:sinkron-0.sinkron,DNS:sinkron-1.sinkron,DNS:sinkron-2.sinkron";
+        members.run(Manual.block("docs/security.md", "openssl genpkey").replace("IP:127.0.0.1", address + names));
+        members.run(Manual.block("docs/security.md", "openssl rand"));
+        members.run("cp ca.crt client.crt client.key application");
+    }
+
+    /** Starts the application with the members' present image. */
+    private void startApplication(Namespace where, String host, String cluster) throws Exception {
+        String image = members.run("kubectl get statefulset -o jsonpath='{.items[0].spec.template..image}'");
+        where.run("kubectl create secret generic application --from-file=application");
+        where.await("kubectl get serviceaccount default");
+        where.apply("""
+                apiVersion: v1
+                kind: Pod
+                metadata:
+                  name: application
+                  labels: {app: application, sinkron-access: "true"}
+                spec:
+                  restartPolicy: Never
+                  securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
+                  containers:
+                    - name: application
+                      image: %s
+                      command: [java, -Xmx128m, "-XX:TieredStopAtLevel=1", -cp, "/opt/sinkron/sinkron.jar:/classes"]
+                      args: [io.sinkron.examples.kubernetes.Application, "%s:7401", %s]
+                      resources: {requests: {cpu: 100m}}
+                      securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+                      volumeMounts:
+                        - {name: files, mountPath: /application}
+                        - {name: files, mountPath: /classes/io/sinkron/examples/kubernetes}
+                  volumes:
+                    - {name: files, secret: {secretName: application}}
+                """.formatted(image, host, cluster));
+        where.await("kubectl logs application | grep '" + Application.RUNNING + "'");
+    }
+
+    private static void verifyApplication(Namespace where) throws Exception {
+        where.run("kubectl logs application; kubectl exec application -- mkdir " + Application.STOP);
+        String log = where.run("kubectl logs --follow application");
+        assertTrue(log.contains("Found all "), log);
+    }
+
+    private void assertCheckRefuses(String command, String reason) throws Exception {
+        String generation = "kubectl get statefulset sinkron -o jsonpath='{.metadata.generation}'";
+        String before = members.run(generation);
+        members.assertFails(command, "sinkron-check");
+        String log = members.run("kubectl logs job/sinkron-check");
+        assertTrue(log.contains(reason), log);
+        assertEquals(before, members.run(generation));
+    }
+
+    /** Waits until so many voters are live at the addresses of their Services, and none has a finding. */
+    private void awaitHealthy(int voters) throws Exception {
+        members.await(CLI + "cluster status | tee /dev/stderr | grep -Ec ' yes +yes +sinkron-[0-9][.]" + members.name()
+                + "[.]svc:7401' | grep -x " + voters);
+        members.await(CLI + "cluster check");
+    }
+
+    /** Overwrites a message in the middle of a member's log, and waits until the member refuses to start. */
+    private void damageLog(String pod) throws Exception {
+        members.run("kubectl exec " + pod + " -- bash -ec '" + """
+                for message in victim next last; do sinkron queue send filler $message; done
+                IFS=: read -r file offset _ < <(grep -Habo victim $SINKRON_DATA_DIR/wal-*.log)
+                echo damage | dd of=$file bs=1 seek=$offset conv=notrunc'
+                """);
+        members.run("kubectl delete pod " + pod);
+        members.await("kubectl logs " + pod + " | grep 'log damaged'");
+    }
+
+    private long fencingToken() throws Exception {
+        return Long.parseLong(members.run(CLI + "lock run fence -- sh -c 'echo $SINKRON_FENCING_TOKEN'"));
+    }
+
+    private void send(String message) throws Exception {
+        members.run(CLI + "queue send jobs " + message);
+    }
+
+    private void assertMessages(String... expected) throws Exception {
+        JsonNode page = new YAMLMapper().readTree(members.run(CLI + "queue peek jobs --json"));
+        assertEquals(List.of(expected), page.findValuesAsText("body"));
+    }
+}
