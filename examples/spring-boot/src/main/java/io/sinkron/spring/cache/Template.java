@@ -59,10 +59,20 @@ final class Template implements Supplier<Object> {
         parts = (value instanceof Record ? ValueFields.components(value) : PlainData.parts(value)).toArray();
         for (int i = 0; i < parts.length; i++) {
             Object part = parts[i];
-            if (part != null && !PlainData.isImmutable(part)) {
+            if (part != null && !isShareable(part)) {
                 parts[i] = new Template(part, seen);
             }
         }
+    }
+
+    /** Jackson and Hibernate write final fields too, such as a Kotlin {@code val}. Only those of a record are safe. */
+    private static boolean isShareable(@Nullable Object part) {
+        if (part == null || PlainData.isValue(part)) {
+            return true;
+        }
+        boolean isFixed =
+                part instanceof Record || part instanceof Optional || CollectionKinds.isImmutable(part.getClass());
+        return isFixed && PlainData.parts(part).stream().allMatch(Template::isShareable);
     }
 
     /** Returns a template that shares no mutable part with the value, or null if a copy would differ from the value. */

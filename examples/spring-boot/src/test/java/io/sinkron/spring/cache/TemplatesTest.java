@@ -3,9 +3,13 @@ package io.sinkron.spring.cache;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -49,5 +53,33 @@ class TemplatesTest {
         for (int pass = 0; pass < 2 * Templates.HITS; pass++) {
             assertTrue(IntStream.range(0, 2_000).noneMatch(i -> decode("c" + i, 1, 1)));
         }
+    }
+
+    static final class Address {
+        final String city;
+
+        Address(String city) {
+            this.city = city;
+        }
+    }
+
+    record Customer(Address address, List<Optional<Address>> earlier, Name name, List<String> notes) {}
+
+    record Name(List<String> words) {}
+
+    @Test
+    void copiesShareNoObjectWhoseFinalFieldsReflectionCanWrite() throws IllegalAccessException {
+        Name name = new Name(List.of("Ann"));
+        Template template = Template.of(
+                new Customer(new Address("Bonn"), List.of(Optional.of(new Address("Kiel"))), name, new ArrayList<>()));
+        Customer changed = (Customer) template.get();
+        for (Address address :
+                List.of(changed.address(), changed.earlier().get(0).orElseThrow())) {
+            ValueFields.named(Address.class, "city").set(address, "Ulm");
+        }
+        Customer next = (Customer) template.get();
+        assertEquals("Bonn", next.address().city);
+        assertEquals("Kiel", next.earlier().get(0).orElseThrow().city);
+        assertSame(name, next.name());
     }
 }
