@@ -285,6 +285,27 @@ class InnerTimeoutTest {
         assertTrue(isFree.join());
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void aFailedCommitIsReportedAfterTheReleaseWhileUnrelatedTransactionsRollBack(Layout layout) {
+        MANAGER.poolSize = 5;
+        CompletableFuture<Boolean> isFree = layout.call(lock, service.requiresNew(Mono.empty()))
+                .handle((none, failure) -> failure != null && !Apps.isHeld(node, lock));
+        awaitRequest(1, "commit").answered.complete(null);
+        Connection outer = awaitRequest(0, "commit");
+        Mono<Void> failing = Mono.error(new ArithmeticException());
+        CompletableFuture<Void> unrelated = Mono.whenDelayError(
+                        service.required(failing), service.required(service.requiresNew(failing)))
+                .onErrorComplete()
+                .toFuture();
+        awaitRequest(2, "rollback");
+        awaitRequest(4, "rollback");
+        outer.answered.completeExceptionally(new TransactionSystemException("a deferred constraint"));
+        assertTrue(isFree.join());
+        CONNECTIONS.forEach(connection -> connection.answered.complete(null));
+        unrelated.join();
+    }
+
     @Test
     void aManagerMayHaveAnImmutableListOfListeners() {
         Manager manager = new Manager();

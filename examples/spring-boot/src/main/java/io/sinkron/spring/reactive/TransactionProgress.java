@@ -4,8 +4,10 @@ import static org.springframework.transaction.reactive.TransactionSynchronizatio
 
 import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -36,6 +38,7 @@ import reactor.core.publisher.Flux;
 @NullMarked
 final class TransactionProgress {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    private static final long UNKNOWN = 0;
     private static final AtomicLong COUNT = new AtomicLong();
 
     /** Each transaction's keys are its status and its resource holder. */
@@ -43,12 +46,35 @@ final class TransactionProgress {
 
     private final long number = COUNT.incrementAndGet();
     private final WeakReference<TransactionExecution> status;
+
+    /** The number of the outermost transaction of this one's context, or {@link #UNKNOWN}. */
+    private final long outermost;
+
     private volatile @Nullable ReactiveTransaction followed;
     private volatile boolean isCommitting;
     private volatile boolean isRollingBack;
 
-    private TransactionProgress(TransactionExecution status) {
+    private TransactionProgress(GenericReactiveTransaction status) {
         this.status = new WeakReference<>(status);
+        // An inner transaction has suspended the outer one's holder, or shares it for a savepoint. It has neither
+        // within a transaction of another manager, or within NOT_SUPPORTED.
+        Object suspended = status.getSuspendedResources();
+        this.outermost = holders(suspended == null ? status.getTransaction() : suspended).stream()
+                .map(ALL::get)
+                .filter(Objects::nonNull)
+                .mapToLong(outer -> outer.outermost)
+                .findAny()
+                .orElse(suspended == null ? number : UNKNOWN);
+    }
+
+    private static List<ResourceHolder> holders(Object owner) {
+        List<ResourceHolder> holders = new ArrayList<>();
+        ReflectionUtils.doWithFields(owner.getClass(), field -> {
+            if (field.trySetAccessible() && field.get(owner) instanceof ResourceHolder holder) {
+                holders.add(holder);
+            }
+        });
+        return holders;
     }
 
     static TransactionExecutionListener listener() {
@@ -101,6 +127,7 @@ final class TransactionProgress {
     /** Tells an inner transaction's rollback from the failure of this one's commit, of which no listener has heard yet. */
     private boolean isLaterOneRollingBack() {
         return Stream.of(ALL.values().toArray(new TransactionProgress[0]))
+                .filter(other -> other.outermost == outermost || other.outermost == UNKNOWN || outermost == UNKNOWN)
                 .anyMatch(other -> other.number > number && other.isRollingBack && !other.isOver());
     }
 
@@ -108,14 +135,9 @@ final class TransactionProgress {
         @Override
         public void afterBegin(TransactionExecution status, @Nullable Throwable failure) {
             if (failure == null && status instanceof GenericReactiveTransaction begun) {
-                TransactionProgress progress = new TransactionProgress(status);
+                TransactionProgress progress = new TransactionProgress(begun);
                 ALL.put(status, progress);
-                Object handle = begun.getTransaction();
-                ReflectionUtils.doWithFields(handle.getClass(), field -> {
-                    if (ResourceHolder.class.isAssignableFrom(field.getType()) && field.trySetAccessible()) {
-                        ALL.put(field.get(handle), progress);
-                    }
-                });
+                holders(begun.getTransaction()).forEach(holder -> ALL.put(holder, progress));
             }
         }
 
