@@ -4,6 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -16,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
 
 /** Code of the application runs once, by its time, and never on the thread that hands it over, whatever the application's executor does. */
 @Timeout(20)
@@ -138,6 +144,31 @@ class CallbacksTest {
             latch.await();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    @Test
+    void onlyAnExecutorThatStaysBehindIsCalledBusy() throws Exception {
+        Logger logger = (Logger) LoggerFactory.getLogger(Callbacks.class);
+        Level before = logger.getLevel();
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        logger.setLevel(Level.WARN);
+        try {
+            Callbacks callbacks = new Callbacks(new SystemPlatform("test"), "behind", task -> {});
+            long began = System.nanoTime();
+            while (List.copyOf(log.list).stream()
+                    .noneMatch(
+                            line -> line.getFormattedMessage().startsWith("behind: the callback executor is busy"))) {
+                CountDownLatch ran = new CountDownLatch(1);
+                callbacks.run(ran::countDown, callbacks.platform().nanos());
+                ran.await();
+            }
+            assertTrue(System.nanoTime() - began > TimeUnit.MILLISECONDS.toNanos(900));
+        } finally {
+            logger.detachAppender(log);
+            logger.setLevel(before);
         }
     }
 }
