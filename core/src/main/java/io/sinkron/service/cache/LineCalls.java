@@ -43,6 +43,7 @@ public final class LineCalls {
 
     private final LineTable table;
     private final FoundLines found;
+    final OpenWrites openWrites = new OpenWrites();
     private final LongSupplier clock;
     private final int maxValueBytes;
 

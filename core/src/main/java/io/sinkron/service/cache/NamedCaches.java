@@ -12,9 +12,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The caches that are open at this node. Thread-safe. */
 public final class NamedCaches {
+    private static final Logger LOG = LoggerFactory.getLogger(NamedCaches.class);
+
     private final LineCalls lines;
     private final ChangeFeed feed;
     private final CacheOptions options;
@@ -65,13 +69,25 @@ public final class NamedCaches {
         open.remove(cache.name(), cache);
     }
 
-    /** The node stops. Blocks for so long at most, to give back the claims of its loads. */
+    /** The node stops. Blocks for so long at most, to give back the claims of its loads and to finish its writes. */
     public void close(Duration patience) {
+        long endNanos = lines.platform().nanos() + patience.toNanos();
         claims.close(patience);
-        List<TypedCache<?, ?>> all;
-        synchronized (this) {
-            all = new ArrayList<>(open.values());
+        all().forEach(TypedCache::refuseWrites);
+        int unfinished = lines.openWrites.await(
+                lines.platform(), endNanos - lines.platform().nanos());
+        if (unfinished > 0) {
+            LOG.warn(
+                    "Node {} stops although {} cache writes or removals are still open after {} ms, so other nodes may"
+                            + " keep serving the old values. Wait for such calls first, or give shutdown() more time",
+                    lines.status().self(),
+                    unfinished,
+                    patience.toMillis());
         }
-        all.forEach(TypedCache::close);
+        all().forEach(TypedCache::close);
+    }
+
+    private synchronized List<TypedCache<?, ?>> all() {
+        return new ArrayList<>(open.values());
     }
 }
