@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * {@link SinkronException} family. With an idempotency key in the options, a repeated write has one effect. If the application ends the future of an asynchronous form, the
  * call is cancelled.
  *
+ * <p>One thread's asynchronous puts and removals of one key keep their order, except during a failover. Any other call can
+ * overtake them, so wait for their futures before you read the key, release a lock, send a message or acknowledge one.
+ *
  * <p>Codecs run on the calling thread, or on the node's {@linkplain Sinkron.Builder#callbacks callback executor} for the results of asynchronous forms. Each reader gets a value
  * decoded for it alone, which it may change.
  *
@@ -165,7 +168,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
     long put(K key, V value, Duration timeToLive);
 
     /**
-     * Asynchronous {@link #put(Object, Object)}.
+     * Asynchronous {@link #put(Object, Object)}. Wait for it before an unlock, a send or an acknowledgement, which can overtake it.
      *
      * @param key encodes to 1 to 512 bytes
      * @param value the value, not null
@@ -253,7 +256,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
     boolean remove(K key);
 
     /**
-     * Asynchronous {@link #remove}.
+     * Asynchronous {@link #remove}. Wait for it before an unlock, a send or an acknowledgement, which can overtake it.
      *
      * @param key encodes to 1 to 512 bytes
      * @param options how the call is made

@@ -97,6 +97,7 @@ public interface LockHandle extends AutoCloseable {
     /**
      * Gives the lock back. Returns when the cluster has released it, or after two seconds: then, as in an outage, the release goes on in the background until it is answered or the
      * session is over. Never throws, also where the thread is interrupted, whose flag stays set. Closing twice does nothing.
+     * The release can overtake asynchronous cache writes and sends, so wait for those first.
      */
     @Override
     void close();

@@ -49,6 +49,7 @@ public interface MessageQueue<T> {
 
     /**
      * Asynchronous {@link #send(Message)}. With an idempotency key in the options, repeated calls store the message once.
+     * Wait for it before an unlock or an acknowledgement, which can overtake it.
      *
      * @param message the content with its options
      * @param options how the call is made

@@ -194,9 +194,18 @@ final class CacheGeneration extends EntryLines {
 
     @Override
     CompletableFuture<Answer> write(Operation<?> call, CacheRequest write) {
-        CompletableFuture<Answer> answer = isRetentionDue
-                ? configure(call).thenCompose(done -> write(call, write, Guarded.MAX_ATTEMPTS))
-                : write(call, write, Guarded.MAX_ATTEMPTS);
+        return counted(
+                isRetentionDue
+                        ? configure(call).thenCompose(done -> write(call, write, Guarded.MAX_ATTEMPTS))
+                        : write(call, write, Guarded.MAX_ATTEMPTS));
+    }
+
+    @Override
+    CompletableFuture<Answer> writeOnce(Operation<?> call, CacheRequest write, boolean isGuarded) {
+        return counted(lines.ask(call, isGuarded ? new Guarded(write, line) : write, Function.identity()));
+    }
+
+    private CompletableFuture<Answer> counted(CompletableFuture<Answer> answer) {
         openWrites.incrementAndGet();
         lastWrite = answer.handle((done, failure) -> openWrites.decrementAndGet());
         return answer;

@@ -31,6 +31,11 @@ abstract class EntryLines {
     /** Makes a write of an entry; answered with {@link CacheAnswer.Outdated} if the generation of its line is over. */
     abstract CompletableFuture<Answer> write(Operation<?> call, CacheRequest write);
 
+    /** As {@link #write}, but leaves each repetition to the caller, who has also {@linkplain #configure configured} the cache. */
+    CompletableFuture<Answer> writeOnce(Operation<?> call, CacheRequest write, boolean isGuarded) {
+        return write(call, write);
+    }
+
     /** Gives the cluster the options of the cache that count for all nodes, unless it has them. */
     CompletableFuture<Void> configure(Operation<?> call) {
         return CompletableFuture.completedFuture(null);

@@ -1,83 +1,227 @@
 package io.sinkron.service.cache;
 
+import io.sinkron.Answer;
 import io.sinkron.Bytes;
-import io.sinkron.IndeterminateException;
-import io.sinkron.Refusal;
+import io.sinkron.machine.cache.CacheAnswer.Outdated;
+import io.sinkron.machine.cache.CacheRequest;
+import io.sinkron.machine.cache.CacheRequest.Guarded;
+import io.sinkron.runtime.Platform;
 import io.sinkron.service.Operation;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Begins the writes of one key in the order of their calls. Each write first needs the cache's generation, and a later
- * one may learn it sooner, above all while the cache is being created. Thread-safe.
+ * Gives the writes of one key to the node in the order of their calls. Each write first needs the cache's generation,
+ * and a later one may learn it sooner. A write that is refused as {@link Outdated} is repeated, and keeps its place.
+ *
+ * <p>The node keeps the order within one line, so a key may have many writes in flight, but only in one generation. A
+ * write in another generation waits for their answers, because any of them may have to be repeated first. Thread-safe;
+ * no call is made and no future is completed under the monitor.
  */
 @NullMarked
+@SuppressWarnings("FutureReturnValueIgnored") // the actions of whenComplete pass every ending on
 final class WriteOrder {
     /** Threads with equal timeouts arrive slightly out of the order of their deadlines. */
     private static final long TOLERANCE_NANOS = 10_000_000;
 
-    /** For each key with waiting writes, the last of them. */
-    private final Map<Bytes, Waiting> last = new ConcurrentHashMap<>();
+    private static final long UNKNOWN = 0;
+
+    private final EntryLines lines;
+    private final Platform platform;
+    private final Map<Bytes, Lane> lanes = new HashMap<>();
+    private long places;
+
+    /** The open writes of one key. */
+    private static final class Lane {
+        final TreeMap<Long, Write<?>> waiting = new TreeMap<>();
+        final Set<Operation<?>> flying = new HashSet<>(2);
+        /** The generation of the writes in flight; unknown once one of them has been refused. */
+        long generation;
+        /** The latest deadline of the writes. */
+        long untilNanos;
+        /** Whether a thread is giving the waiting writes to the node. */
+        boolean isAdvancing;
+
+        Lane(long untilNanos) {
+            this.untilNanos = untilNanos;
+        }
+
+        boolean isClear() {
+            return waiting.isEmpty() && !isAdvancing;
+        }
+
+        /** Counts a write as in flight, unless it must wait for its generation or for those in flight. */
+        boolean admit(Write<?> write) {
+            if (write.generation == UNKNOWN || (!flying.isEmpty() && generation != write.generation)) {
+                return false;
+            }
+            generation = write.generation;
+            flying.add(write.call);
+            return true;
+        }
+    }
+
+    private static final class Write<R extends CacheRequest> {
+        final Operation<?> call;
+        final Bytes key;
+        final Function<Bytes, R> request;
+        final CompletableFuture<Map.Entry<R, Answer>> answered = new CompletableFuture<>();
+        long place;
+        long generation;
+        long refusedGeneration;
+        int refusals;
+
+        Write(Operation<?> call, Bytes key, Function<Bytes, R> request) {
+            this.call = call;
+            this.key = key;
+            this.request = request;
+        }
+    }
+
+    WriteOrder(EntryLines lines, Platform platform) {
+        this.lines = lines;
+        this.platform = platform;
+    }
 
     /**
-     * A waiting write.
+     * Writes a key in the present generation; in the next one if the cache is emptied before the write is performed.
      *
-     * @param begun completes when it has begun or failed
-     * @param untilNanos the latest deadline of this write and those before it
+     * @param request makes the request for a line
      */
-    private record Waiting(CompletableFuture<?> begun, long untilNanos) {}
-
-    /** Begins a write once it has its generation, and the key's earlier writes have begun. */
-    @SuppressWarnings("FutureReturnValueIgnored") // The nested futures are flattened before they are returned.
-    <T> CompletableFuture<T> begin(
+    <R extends CacheRequest, T> CompletableFuture<T> write(
             Operation<?> call,
             Bytes key,
-            CompletableFuture<Long> generation,
-            Function<Long, CompletableFuture<T>> write) {
-        // A refused write must fail on its caller's thread, or a flood would leave that work to the node's.
-        boolean isNext = generation.isDone() && (last.isEmpty() || !last.containsKey(key));
-        if (isNext || generation.isCompletedExceptionally()) {
-            return generation.thenCompose(write);
+            Function<Bytes, R> request,
+            BiFunction<R, Answer, CompletableFuture<T>> then) {
+        Write<R> write = new Write<>(call, key, request);
+        enter(write);
+        return write.answered.thenCompose(done -> then.apply(done.getKey(), done.getValue()));
+    }
+
+    /** Whether a new write of this key would have to wait behind others. */
+    synchronized boolean hasWaiting(Bytes key) {
+        Lane lane = lanes.get(key);
+        return lane != null && !lane.isClear();
+    }
+
+    /** Sends a new or a refused write, or lets it wait. */
+    private void enter(Write<?> write) {
+        Operation<?> call = write.call;
+        CompletableFuture<Long> ready = lines.isUnconfigured()
+                ? lines.read(call).thenCompose(present -> lines.configure(call).thenApply(done -> present))
+                : lines.read(call);
+        long known = ready.exceptionally(failure -> UNKNOWN).getNow(UNKNOWN);
+        boolean isAdmitted;
+        long excessNanos;
+        synchronized (this) {
+            Lane lane = lanes.computeIfAbsent(write.key, first -> new Lane(call.deadlineNanos()));
+            if (lane.flying.remove(call)) {
+                lane.generation = UNKNOWN;
+            } else {
+                write.place = ++places;
+            }
+            excessNanos = Math.max(0, lane.untilNanos - call.deadlineNanos());
+            lane.untilNanos = call.deadlineNanos() + excessNanos;
+            write.generation = known;
+            isAdmitted = lane.isClear() && lane.admit(write);
+            if (!isAdmitted) {
+                lane.waiting.put(write.place, write);
+            }
         }
-        // The chain has only dependent stages. CompletableFuture completes those in a loop, however many there are.
-        AtomicBoolean hasBegun = new AtomicBoolean();
-        CompletableFuture<CompletableFuture<Long>> turn = new CompletableFuture<>();
-        CompletableFuture<CompletableFuture<T>> begun = turn.thenCompose(Function.identity())
-                .thenApply(present -> {
-                    hasBegun.set(true);
-                    return write.apply(present);
-                });
-        AtomicReference<@Nullable Waiting> replaced = new AtomicReference<>();
-        long deadline = call.deadlineNanos();
-        Waiting mine = last.compute(key, (same, before) -> {
-            replaced.set(before);
-            return new Waiting(
-                    begun, before != null && before.untilNanos - deadline > 0 ? before.untilNanos : deadline);
-        });
-        var unused = begun.whenComplete((sent, failure) -> last.remove(key, mine));
-        Waiting earlier = replaced.get();
-        if (earlier == null) {
-            turn.complete(generation);
-            return begun.thenCompose(Function.identity());
+        if (isAdmitted) {
+            send(write);
+            return;
         }
-        turn.complete(earlier.begun.handle((sent, failure) -> generation).thenCompose(Function.identity()));
         // The timer's thread also sends the keepalives, so a flood must not give it a timeout for every write.
-        if (earlier.untilNanos - deadline <= TOLERANCE_NANOS) {
-            return begun.thenCompose(Function.identity());
+        if (excessNanos > TOLERANCE_NANOS) {
+            Runnable cancel = platform.after(call.leftNanos(), () -> failIfWaiting(write, Operation.tooLate()));
+            write.answered.whenComplete((done, failure) -> cancel.run());
         }
-        return call.inTime(
-                        begun,
-                        () -> hasBegun.get()
-                                ? new IndeterminateException(
-                                        new Refusal.OutcomeUnknown(
-                                                "The cache write waited for earlier calls until its deadline, and began too late to be confirmed"))
-                                : Operation.tooLate())
-                .thenCompose(Function.identity());
+        if (known == UNKNOWN) {
+            ready.whenComplete((generation, failure) -> {
+                if (failure != null) {
+                    failIfWaiting(write, failure);
+                    return;
+                }
+                synchronized (this) {
+                    write.generation = generation;
+                }
+                advance(write.key);
+            });
+        }
+        advance(write.key);
+    }
+
+    private void failIfWaiting(Write<?> write, Throwable failure) {
+        synchronized (this) {
+            Lane lane = lanes.get(write.key);
+            if (lane == null || lane.waiting.remove(write.place) == null) {
+                return;
+            }
+        }
+        write.answered.completeExceptionally(failure);
+        advance(write.key);
+    }
+
+    private <R extends CacheRequest> void send(Write<R> write) {
+        long generation = write.generation;
+        int refusals = generation == write.refusedGeneration ? write.refusals : 0;
+        CompletableFuture.completedFuture(write.key)
+                .thenApply(key -> write.request.apply(lines.line(generation, key)))
+                .thenCompose(request -> lines.writeOnce(write.call, request, refusals < Guarded.MAX_ATTEMPTS)
+                        .thenAccept(answer -> {
+                            if (answer instanceof Outdated) {
+                                write.refusedGeneration = generation;
+                                write.refusals = refusals + 1;
+                                enter(write);
+                            } else {
+                                release(write.call, write.key);
+                                write.answered.complete(Map.entry(request, answer));
+                            }
+                        }))
+                .exceptionally(failure -> {
+                    release(write.call, write.key);
+                    write.answered.completeExceptionally(failure);
+                    return null;
+                });
+    }
+
+    /** Lets no write wait for a call in flight any more, because it has ended, or has begun a function that may be slow. */
+    void release(Operation<?> call, Bytes key) {
+        synchronized (this) {
+            Lane lane = lanes.get(key);
+            if (lane == null || !lane.flying.remove(call) || !lane.flying.isEmpty()) {
+                return;
+            }
+        }
+        advance(key);
+    }
+
+    /** Sends the writes whose turn has come. One thread at a time does so, in a loop, however many there are. */
+    private void advance(Bytes key) {
+        for (Write<?> next = next(key, false); next != null; next = next(key, true)) {
+            send(next);
+        }
+    }
+
+    private synchronized @Nullable Write<?> next(Bytes key, boolean isAdvancing) {
+        Lane lane = lanes.get(key);
+        if (lane == null || (lane.isAdvancing && !isAdvancing)) {
+            return null;
+        }
+        lane.isAdvancing =
+                !lane.waiting.isEmpty() && lane.admit(lane.waiting.firstEntry().getValue());
+        if (lane.isClear() && lane.flying.isEmpty()) {
+            lanes.remove(key);
+        }
+        return lane.isAdvancing ? lane.waiting.pollFirstEntry().getValue() : null;
     }
 }

@@ -5,6 +5,7 @@ import static io.sinkron.transport.inmemory.service.InterceptedNode.UNAVAILABLE;
 import static io.sinkron.transport.inmemory.service.InterceptedNode.assertAbout;
 import static io.sinkron.transport.inmemory.service.InterceptedNode.assertGaps;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -17,8 +18,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.BadRequestException;
 import io.sinkron.Bytes;
+import io.sinkron.CallOptions;
 import io.sinkron.CancelledException;
 import io.sinkron.Codec;
+import io.sinkron.FullBudget;
 import io.sinkron.IndeterminateException;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
@@ -758,5 +761,42 @@ class CacheCallsTest {
         node.await(loading);
 
         assertEquals("new", read.join().orElseThrow().value());
+    }
+
+    @Test
+    void aWriteThatWaitsForAnOlderGenerationEndsByItsOwnDeadline() {
+        CoherentCache<String, String> ordered = node.sinkron.cache("ordered", Codec.utf8(), Codec.utf8());
+        ordered.put("k", "first");
+        InterceptedNode.Rule held = node.holdCalls(CacheRequest.Put.class).once();
+        CompletableFuture<Long> older = ordered.putAsync("k", "older", PutOptions.DEFAULT, CallOptions.DEFAULT);
+        ordered.invalidateAll();
+        CompletableFuture<Long> newer = ordered.putAsync("k", "newer", PutOptions.DEFAULT, CallOptions.DEFAULT);
+        CompletableFuture<?> hasty = ordered.removeAsync("k", CallOptions.DEFAULT.within(ofMillis(300)));
+        assertAbout(300, node.millisOf(() -> node.failure(UnavailableException.class, hasty)));
+        FullBudget.during(
+                node.sinkron,
+                () -> assertAbout(
+                        0, node.millisOf(() -> assertThrows(UnavailableException.class, () -> ordered.remove("k")))));
+        held.end();
+        assertTrue(node.await(older) < node.await(newer));
+        assertEquals(Optional.of("newer"), ordered.get("k"));
+    }
+
+    @Test
+    void aSlowFunctionHoldsUpNoWriteOfTheNextGeneration() {
+        CoherentCache<String, String> ordered = node.sinkron.cache("ordered", Codec.utf8(), Codec.utf8());
+        CompletableFuture<Void> begun = new CompletableFuture<>();
+        var unused = ordered.computeAsync(
+                "k",
+                (key, old) -> {
+                    begun.complete(null);
+                    node.pass(4_000);
+                    return "slow";
+                },
+                PutOptions.DEFAULT,
+                CallOptions.DEFAULT);
+        node.await(begun);
+        ordered.invalidateAll();
+        assertAbout(0, node.millisOf(() -> ordered.put("k", "quick")));
     }
 }
