@@ -38,6 +38,7 @@ class ClusterBackupTest {
         node.queue("jobs", Codec.utf8()).send("saved");
         token = node.locks().tryLock("held").orElseThrow().fencingToken();
         node.cache("prices", Codec.utf8(), Codec.utf8()).put("tea", "3");
+        node.cache("prices", Codec.utf8(), Codec.utf8()).get("coffee", key -> "4");
         assertTrue(node.locks().runOnce("billing", 7, lock -> {}));
         node.locks().runOnce("export", 1, lock -> {});
         node.locks().jobs().pause("export");
@@ -86,6 +87,8 @@ class ClusterBackupTest {
             assertEquals(
                     1,
                     restored.locks().administration().status("held").holders().size());
+            assertEquals(
+                    "5", restored.cache("prices", Codec.utf8(), Codec.utf8()).get("coffee", key -> "5"));
             assertTrue(restored.locks().jobs().status("export").isPaused());
             assertFalse(restored.locks().runOnce("export", 2, lock -> {}));
             assertFalse(restored.locks().runOnce("billing", 7, lock -> {}));

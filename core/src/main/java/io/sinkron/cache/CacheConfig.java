@@ -404,6 +404,10 @@ public final class CacheConfig<K, V> {
          * needs their room. Kept values can fill the cluster, so give them a {@link #timeToLive} or a
          * {@link #maxStoredBytes}. The cluster remembers this option as it does {@link #maxStoredBytes}.
          *
+         * <p>Kept values also stay when several members fail together, so one whose removal was lost is served again.
+         * Use {@link Durability#WRITE_THROUGH} to prevent that. If you turn this option on for a cache that has lived
+         * through such a failure, clear the cache, because the values that were discarded then can reappear.
+         *
          * @param areKept false to undo an earlier {@code true}
          * @return this builder
          */

@@ -14,6 +14,7 @@ import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheLoader;
 import io.sinkron.cache.CacheWriter;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.Durability;
 import io.sinkron.cache.WriterFailedException;
 import io.sinkron.transport.inmemory.TestCluster;
 import java.nio.ByteBuffer;
@@ -132,6 +133,7 @@ class CacheRecipesTest {
         Object table = table();
         return node.cache(options.loader((CacheLoader<String, Long>) table)
                 .writer((CacheWriter<String, Long>) table)
+                .durability(Durability.WRITE_THROUGH)
                 .build());
     }
 

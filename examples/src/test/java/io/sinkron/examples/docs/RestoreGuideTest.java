@@ -17,6 +17,7 @@ import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheLoader;
 import io.sinkron.cache.CacheWriter;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.Durability;
 import io.sinkron.examples.cli.Cli;
 import io.sinkron.examples.server.ServerNode;
 import io.sinkron.examples.testkit.LocalNodes;
@@ -385,6 +386,7 @@ class RestoreGuideTest {
         stock = node.cache(CacheConfig.builder("stock", Codec.utf8(), Codec.longs())
                 .loader((CacheLoader<String, Long>) table)
                 .writer((CacheWriter<String, Long>) table)
+                .durability(Durability.WRITE_THROUGH)
                 .build());
     }
 
