@@ -141,7 +141,8 @@ class SinkronMetricsTest {
     void theBacklogIncludesTheQueuesAfterTheFirstPage() {
         CallOptions patient = CallOptions.DEFAULT.within(Duration.ofMinutes(2));
         IntStream.range(0, 10_000)
-                .mapToObj(i -> node.queues().configureAsync("tenant-" + i, QueueSettings.defaults(), patient))
+                .mapToObj(
+                        i -> node.queue("tenant-" + i, Codec.utf8()).configureAsync(QueueSettings.defaults(), patient))
                 .toList()
                 .forEach(CompletableFuture::join);
         node.queue("work", Codec.utf8()).send("hello");
