@@ -30,7 +30,8 @@ public interface Delivery<T> extends QueuedMessage<T> {
     }
 
     /**
-     * Removes the message for good: it was handled.
+     * Removes the message for good: it was handled. This can overtake asynchronous sends and cache writes, so wait for
+     * those first.
      *
      * @return whether this consumer still had the message
      * @throws io.sinkron.IndeterminateException if it is unknown whether the call removed the message
