@@ -14,7 +14,7 @@ public record CacheCapacity(int entries, long bytes) {
     public static final CacheCapacity DEFAULT =
             new CacheCapacity(65_536, Math.min(256 << 20, Runtime.getRuntime().maxMemory() / 8));
 
-    /** A member visits all its copies when it loses its lease, so the default doesn't grow with the heap forever. */
+    /** A member visits all lent keys when it stops, so the default doesn't grow with the heap forever. */
     private static final int MAX_FITTING_ENTRIES = 524_288;
 
     private static final long BASE_BYTES = 30 << 20;
