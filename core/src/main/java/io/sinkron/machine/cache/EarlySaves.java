@@ -35,9 +35,9 @@ final class EarlySaves {
         this.lines = lines;
     }
 
-    /** Counts a write that is about to replace a line's value, and returns whether to save it at once. */
-    boolean admits(Line line, MemoryValue written) {
-        if (context.level < FeatureLevel.V7 || line.state.isDirty() || !wouldReturn(line)) {
+    /** Counts a write that replaces a stored value, and returns whether to save it at once. */
+    boolean admits(Bytes key, MemoryValue stored, MemoryValue written) {
+        if (context.level < FeatureLevel.V7 || !wouldReturn(key, stored)) {
             return false;
         }
         long periods = (context.now - periodStartNanos) / Math.max(1, context.options.flushAgeNanos());
@@ -48,17 +48,17 @@ final class EarlySaves {
             saved.clear();
         }
         replacements += 1 + written.value().size() / UNIT_BYTES;
-        return !wasBusy && replacements <= MAX_PER_PERIOD && saved.merge(line.key, 1, Integer::sum) <= MAX_PER_KEY;
+        return !wasBusy && replacements <= MAX_PER_PERIOD && saved.merge(key, 1, Integer::sum) <= MAX_PER_KEY;
     }
 
-    private boolean wouldReturn(Line line) {
-        if (!WriteRules.isPresent(line.value, context.clusterMillis())) {
+    private boolean wouldReturn(Bytes key, MemoryValue stored) {
+        if (!WriteRules.isPresent(stored, context.clusterMillis())) {
             return false;
         }
-        if (!CacheKeys.isLoaded(line.key, line.value.value())) {
+        if (!CacheKeys.isLoaded(key, stored.value())) {
             return true;
         }
-        Bytes descriptor = OutdatedValues.localDescriptor(lines, line.key);
+        Bytes descriptor = OutdatedValues.localDescriptor(lines, key);
         return descriptor != null && Retention.of(descriptor).keepsLoaded();
     }
 }

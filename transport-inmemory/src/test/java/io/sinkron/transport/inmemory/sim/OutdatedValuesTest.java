@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Which cache values stay after members have failed, and which are discarded. */
-class LostWritesTest {
+class OutdatedValuesTest {
     private static final List<String> KEYS =
             IntStream.range(0, 12).mapToObj(i -> "k" + i).toList();
 
@@ -226,6 +226,20 @@ class LostWritesTest {
         nodes.pass(ofMillis(50));
         killAllAndStart();
         assertEquals(0, present(1, "put") + present(1, "kept"));
+    }
+
+    @Test
+    void aWriteDuringTheSaveOfItsPredecessorIsSavedNext() {
+        start(3, Memory.REPLICATED);
+        fill(0);
+        nodes.machines().forEach(member -> member.disk().slowSyncs(ofMillis(30).toNanos()));
+        nodes.run(0, () -> {
+            cache(0, "put").put("k0", "new");
+            cache(0, "put").remove("k0");
+        });
+        nodes.pass(ofMillis(300));
+        killAllAndStart();
+        assertEquals(11, present(1, "put"));
     }
 
     @Test
