@@ -78,6 +78,21 @@ class LateMessagesTest {
     }
 
     @Test
+    void theBacklogOfAnOutageIsSentInBatchesAsFarAsTheQueueHasRoom() {
+        Sinkron member = cluster.node("n1");
+        MessageQueue<String> orders = member.queue("orders", Codec.utf8());
+        orders.configure(QueueSettings.defaults().maxLength(1_010));
+        cutOff();
+        IntStream.range(0, 1_020).forEach(i -> commit("m" + i));
+        long before = member.cluster().status().commitIndex();
+        cluster.heal();
+        Apps.await("the rest is reported", () -> logs.with("may be lost").size() == 10);
+        assertEquals(1_010, orders.stats().ready());
+        long entries = member.cluster().status().commitIndex() - before;
+        assertTrue(entries < 200, entries + " entries");
+    }
+
+    @Test
     void theShutdownWaitsForALateMessage() {
         FullBudget.during(client, () -> commit("placed"));
         app.close();
