@@ -3,7 +3,9 @@ package io.sinkron.service.cache;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheMismatchException;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.Durability;
 import io.sinkron.cache.PartitionPolicy;
+import io.sinkron.cluster.NodeStatus.MemberState;
 import io.sinkron.common.Arguments;
 import io.sinkron.machine.cache.CacheOptions;
 import java.time.Duration;
@@ -71,7 +73,11 @@ public final class NamedCaches {
 
     /** The node stops. Blocks for so long at most, to give back the claims of its loads and to finish its writes. */
     public void close(Duration patience) {
-        long endNanos = lines.platform().nanos() + patience.toNanos();
+        // A member loses the WRITE_BACK values that it can't save, so it keeps nearly all its time for that.
+        boolean mustSave = lines.status().memberState() != MemberState.CLIENT
+                && all().stream().anyMatch(cache -> cache.config().durability() == Durability.WRITE_BACK);
+        Duration forWrites = mustSave ? patience.dividedBy(10) : patience;
+        long endNanos = lines.platform().nanos() + forWrites.toNanos();
         claims.close(patience);
         all().forEach(TypedCache::refuseWrites);
         int unfinished = lines.openWrites.await(
@@ -82,7 +88,7 @@ public final class NamedCaches {
                             + " keep serving the old values. Wait for such calls first, or give shutdown() more time",
                     lines.status().self(),
                     unfinished,
-                    patience.toMillis());
+                    forWrites.toMillis());
         }
         all().forEach(TypedCache::close);
     }

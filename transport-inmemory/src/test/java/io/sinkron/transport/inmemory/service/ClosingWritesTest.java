@@ -9,7 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.cache.CacheClosedException;
+import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.Durability;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
@@ -20,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -59,6 +62,26 @@ class ClosingWritesTest {
                             keys.stream()
                                     .flatMap(key -> cache(cluster, 2).get(key).stream())
                                     .toList()));
+        }
+    }
+
+    @Test
+    void aMemberWithWriteBackCachesKeepsItsTimeForSaving() {
+        try (SimulatedNodes cluster = new SimulatedNodes(Memory.EXTERNAL)) {
+            var cache = cluster.call(
+                    0,
+                    () -> cluster.node(0)
+                            .cache(CacheConfig.builder("c")
+                                    .durability(Durability.WRITE_BACK)
+                                    .build()));
+            cluster.run(0, () -> cache.put("first", "v"));
+            cluster.pass(ofSeconds(2));
+            cluster.store().away(true);
+            var unused = cluster.call(0, () -> cache.putAsync("k", "v", PutOptions.DEFAULT, CallOptions.DEFAULT));
+            Duration began = cluster.now();
+            cluster.run(0, () -> cluster.node(0).shutdown(ofSeconds(5)));
+            SimulatedNodes.assertBetween(
+                    ofMillis(200), ofSeconds(2), cluster.now().minus(began));
         }
     }
 
