@@ -62,6 +62,8 @@ final class Context {
     long outdatedBelow;
     /** See {@link CacheNode#mayBackUp}. */
     boolean mayBackUp = true;
+    /** Whether this node has a share in the installed view. A view takes the loss of any other member as harmless. */
+    boolean isOwner;
 
     private boolean isClockSet;
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The dirty lines that a new view leaves on fewer than two of its owners. Their writer reports the view as installed
- * only when each is in main memory, or has a new backup. Otherwise the loss of one more member would lose the value, and
+ * only when each is in main memory, or on two owners again. Otherwise the loss of one more member would lose the value, and
  * no view would notice, because each has lost only one.
  *
  * <p>There is no home until the view is active, so the values go directly to main memory, in the previous epoch. Machine

@@ -3,6 +3,7 @@ package io.sinkron.machine.cache;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.cache.LineState;
+import io.sinkron.cluster.Member;
 import io.sinkron.common.Timers;
 import io.sinkron.machine.cache.Context.Outbox.MemoryUse;
 import io.sinkron.machine.cache.PendingCalls.PendingCall;
@@ -202,6 +203,10 @@ final class Line extends Link<Line> {
         long holderIncarnation;
         /** The version that the holder has acknowledged, 0 for none. */
         long backedUp;
+        /** The former holder that takes the place of a writer without a share, as one of two owners; null for none. */
+        Member deputy;
+        /** The version that the deputy has acknowledged. */
+        long deputyVersion;
         /** Whether the holder was lost, so that the value must go to main memory. */
         boolean hasLostHolder;
         /**

@@ -33,7 +33,7 @@ import java.util.TreeSet;
  *
  * <ol>
  * <li>It takes no more calls of its clients. Waits end; other calls continue to their ends. Dirty cache lines go to
- *   main memory. It waits for them here, because the next view would wait for them, and exclude a lagging node.
+ *   main memory. It waits for those without a backup, because a lagging node is excluded once the view changes.
  * <li>A leader transfers leadership first, because an interrupted stop then harms the others least.
  * <li>It asks for no share of the ring. While it is alive, a view gives its queues and lines to others, as when a node
  *   joins.
@@ -131,7 +131,7 @@ final class OrderlyStop {
     }
 
     private void handOverIfSaved(long now) {
-        if (phase == Phase.SAVING && (now - handOverAtNanos >= 0 || services.isClean())) {
+        if (phase == Phase.SAVING && (now - handOverAtNanos >= 0 || !services.hasLastCopies())) {
             phase = Phase.HANDING_OVER;
             leaderLink.giveUpShare(now);
         }

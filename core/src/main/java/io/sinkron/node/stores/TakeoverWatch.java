@@ -88,7 +88,7 @@ final class TakeoverWatch {
                     : "the cluster was restored, or several members were down together";
             loss = FindingCode.CACHE_LOST_WRITES.finding(cause + ", so recent cache writes and removals may be lost; "
                     + (views.outdatedBelow() > 0
-                            ? "loaded values were discarded, except with keepLoaded"
+                            ? "the loaded values of named caches were discarded, except with keepLoaded"
                             : "loaded values may be outdated too, because the feature level is below 7"));
             isSurvivor = lastActive.has(self, incarnation);
         }

@@ -256,6 +256,22 @@ class OutdatedValuesTest {
     }
 
     @Test
+    void aMemberThatStopsWhileRedisIsAwayLeavesItsWritesWithTwoOwners() {
+        start(5, Memory.EXTERNAL);
+        fill(1);
+        nodes.store().away(true);
+        forKeys(1, key -> cache(1, "put").remove(key));
+        var report = nodes.begin(1, () -> nodes.node(1).shutdown(ofSeconds(5)));
+        nodes.pass(ofSeconds(1));
+        assertFalse(nodes.host(0).status().active().members().get(1).isOwner());
+        assertEquals(0, nodes.await(report).atRisk());
+        nodes.machine(2).crash(false);
+        nodes.store().away(false);
+        assertEquals(0, present(0, "put"));
+        assertFalse(warns());
+    }
+
+    @Test
     void aViewDoesNotWaitForRedisWhenOnlyBackupsAreLost() {
         start(5, Memory.EXTERNAL);
         nodes.run(0, () -> nodes.node(0).cluster().transferLeadership("n1"));
