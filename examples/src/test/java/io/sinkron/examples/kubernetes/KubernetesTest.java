@@ -122,7 +122,7 @@ class KubernetesTest {
             members.run(command);
         }
         play("Restore");
-        awaitHealthy(3);
+        awaitVoters(3); // the backup has a cache in use, so the members warn of lost cache writes
         assertMessages("early", "first", "second", "third");
     }
 
@@ -270,10 +270,14 @@ class KubernetesTest {
         assertEquals(before, members.run(generation));
     }
 
-    /** Waits until so many voters are live at the addresses of their Services, and none has a finding. */
-    private void awaitHealthy(int voters) throws Exception {
+    /** Waits until so many voters are live at the addresses of their Services. */
+    private void awaitVoters(int voters) throws Exception {
         members.await(CLI + "cluster status | tee /dev/stderr | grep -Ec ' yes +yes +sinkron-[0-9][.]" + members.name()
                 + "[.]svc:7401' | grep -x " + voters);
+    }
+
+    private void awaitHealthy(int voters) throws Exception {
+        awaitVoters(voters);
         members.await(CLI + "cluster check");
     }
 
