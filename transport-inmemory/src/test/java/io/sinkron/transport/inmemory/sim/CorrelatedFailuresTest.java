@@ -68,14 +68,14 @@ class CorrelatedFailuresTest {
         private boolean hasWarned;
 
         Run(long seed) {
-            failure = Failure.values()[Math.floorMod(seed, KINDS)];
+            failure = List.of(Failure.values()).get(Math.floorMod(seed, KINDS));
             random = new Random(new SeededRandom(seed).nextLong());
             isUpgraded = random.nextInt(3) == 0;
             int level = isUpgraded ? FeatureLevel.V6 : FeatureLevel.HIGHEST;
             nodes = new SimulatedNodes(
                     random.nextInt(4) == 0 ? 3 : 5,
                     seed,
-                    Memory.values()[random.nextInt(2)],
+                    random.nextBoolean() ? Memory.EXTERNAL : Memory.REPLICATED,
                     options -> options.withLevel(level));
             members = new ArrayList<>(nodes.machines());
             Collections.shuffle(members, random);
