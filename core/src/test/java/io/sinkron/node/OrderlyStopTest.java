@@ -24,6 +24,7 @@ import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueMessage;
 import io.sinkron.machine.queue.QueueRequest;
 import io.sinkron.machine.raft.RaftMessage;
+import io.sinkron.machine.raft.RaftMessage.Proposals;
 import io.sinkron.spi.Message;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
@@ -270,7 +271,9 @@ class OrderlyStopTest {
         group.advance(5 * MS);
         writes.forEach(call ->
                 assertInstanceOf(CacheAnswer.Written.class, group.answer(call).orElseThrow()));
-        group.lose(message -> message instanceof CacheMessage.Backup || message instanceof CacheMessage.WriteBack);
+        group.lose(message -> message instanceof CacheMessage.Backup
+                || message instanceof CacheMessage.WriteBack
+                || message instanceof Proposals);
         long stop = group.stop(third, PATIENCE);
         group.advance(150 * MS);
         assertEquals(Optional.empty(), group.answer(stop));
