@@ -4,7 +4,9 @@ import io.sinkron.Bytes;
 import io.sinkron.machine.cache.Context.Outbox.MemoryUse;
 import io.sinkron.spi.MemoryOp;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -20,6 +22,9 @@ final class ExposedLines {
     private final Context context;
     private final Map<Bytes, MemoryOp.PutIfNewer> saves = new HashMap<>();
 
+    /** The lines whose save has not begun. */
+    private final Set<Bytes> unsent = new HashSet<>();
+
     ExposedLines(Context context) {
         this.context = context;
     }
@@ -32,10 +37,18 @@ final class ExposedLines {
         return !saves.isEmpty() && saves.containsKey(line.key);
     }
 
-    /** Starts to save a line, unless an earlier view has done so. */
+    /** Makes the view wait for a line. */
     void add(Line line) {
         MemoryOp.PutIfNewer save = new MemoryOp.PutIfNewer(line.key, context.epoch() - 1, line.value);
         if (saves.putIfAbsent(line.key, save) == null) {
+            unsent.add(line.key);
+        }
+    }
+
+    /** Starts to save a line if it is exposed, unless that has begun. */
+    void save(Line line) {
+        MemoryOp.PutIfNewer save = saves.get(line.key);
+        if (save != null && unsent.remove(line.key)) {
             context.outbox.memory(save, useOf(save));
         }
     }
@@ -48,6 +61,7 @@ final class ExposedLines {
     void remove(Line line) {
         if (!saves.isEmpty()) {
             saves.remove(line.key);
+            unsent.remove(line.key);
         }
     }
 

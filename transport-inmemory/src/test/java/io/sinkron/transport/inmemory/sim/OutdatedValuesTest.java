@@ -272,6 +272,18 @@ class OutdatedValuesTest {
     }
 
     @Test
+    void aBacklogGetsNewBackupsInsteadOfCompetingWithTheTakeoverForTheStore() {
+        nodes = new SimulatedNodes(Memory.EXTERNAL, options -> CacheImport.withHeap(options, 128));
+        nodes.run(0, () -> nodes.node(0).cluster().transferLeadership("n1"));
+        fill(1);
+        nodes.store().full(true); // accepts only the saves for a new view
+        forKeys(1, key -> cache(1, "put").put(key, "x".repeat(200_000)));
+        nodes.machine(2).crash(false);
+        nodes.until(() -> nodes.host(0).status().active().members().size() == 2);
+        assertTrue(nodes.store().memoryBytes() < 200_000, nodes.store().memoryBytes() + " bytes");
+    }
+
+    @Test
     void aViewDoesNotWaitForRedisWhenOnlyBackupsAreLost() {
         start(5, Memory.EXTERNAL);
         nodes.run(0, () -> nodes.node(0).cluster().transferLeadership("n1"));
