@@ -115,9 +115,11 @@ final class WriteOrder {
     /** Sends a new or a refused write, or lets it wait. */
     private void enter(Write<?> write) {
         Operation<?> call = write.call;
-        CompletableFuture<Long> ready = lines.isUnconfigured()
-                ? lines.read(call).thenCompose(present -> lines.configure(call).thenApply(done -> present))
-                : lines.read(call);
+        // Only the read may reveal that another node has created the cache anew, without this node's options.
+        CompletableFuture<Long> ready = lines.read(call)
+                .thenCompose(present -> lines.isUnconfigured()
+                        ? lines.configure(call).thenApply(done -> present)
+                        : CompletableFuture.completedFuture(present));
         long known = ready.exceptionally(failure -> UNKNOWN).getNow(UNKNOWN);
         boolean isAdmitted;
         long excessNanos;
