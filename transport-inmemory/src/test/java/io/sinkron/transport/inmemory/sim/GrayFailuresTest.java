@@ -429,7 +429,7 @@ class GrayFailuresTest {
         three.until(status::isCompletedExceptionally);
         assertEquals(List.of(), detours);
         three.machine(2).crash(false);
-        three.machine(2).start(three.machine(2).options().withLevel(FeatureLevel.V6));
+        three.machine(2).start(three.machine(2).options().withLevel(FeatureLevel.HIGHEST));
         pass(4);
         three.run(0, () -> cluster(0).upgrade());
         pass(6);
