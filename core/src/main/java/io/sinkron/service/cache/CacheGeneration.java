@@ -201,8 +201,8 @@ final class CacheGeneration extends EntryLines {
     }
 
     @Override
-    CompletableFuture<Answer> writeOnce(Operation<?> call, CacheRequest write, boolean isGuarded) {
-        return counted(lines.ask(call, isGuarded ? new Guarded(write, line) : write, Function.identity()));
+    CompletableFuture<Answer> writeOnce(Operation<?> call, CacheRequest write, boolean isGuarded, long series) {
+        return counted(lines.ask(call, isGuarded ? new Guarded(write, line, series) : write, Function.identity()));
     }
 
     private CompletableFuture<Answer> counted(CompletableFuture<Answer> answer) {

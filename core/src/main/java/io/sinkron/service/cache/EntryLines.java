@@ -32,7 +32,7 @@ abstract class EntryLines {
     abstract CompletableFuture<Answer> write(Operation<?> call, CacheRequest write);
 
     /** As {@link #write}, but leaves each repetition to the caller, who has also {@linkplain #configure configured} the cache. */
-    CompletableFuture<Answer> writeOnce(Operation<?> call, CacheRequest write, boolean isGuarded) {
+    CompletableFuture<Answer> writeOnce(Operation<?> call, CacheRequest write, boolean isGuarded, long series) {
         return write(call, write);
     }
 

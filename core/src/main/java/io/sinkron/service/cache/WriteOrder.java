@@ -40,11 +40,13 @@ final class WriteOrder {
     private long places;
 
     /** The open writes of one key. */
-    private static final class Lane {
+    private final class Lane {
         final TreeMap<Long, Write<?>> waiting = new TreeMap<>();
         final Set<Operation<?>> flying = new HashSet<>(2);
         /** The generation of the writes in flight; unknown once one of them has been refused. */
         long generation;
+        /** The {@linkplain Guarded#series series} of the writes in flight. */
+        long series;
         /** The latest deadline of the writes. */
         long untilNanos;
         /** Whether a thread is giving the waiting writes to the node. */
@@ -64,6 +66,8 @@ final class WriteOrder {
                 return false;
             }
             generation = write.generation;
+            series = flying.isEmpty() ? ++places : series;
+            write.series = series;
             flying.add(write.call);
             return true;
         }
@@ -76,6 +80,7 @@ final class WriteOrder {
         final CompletableFuture<Map.Entry<R, Answer>> answered = new CompletableFuture<>();
         long place;
         long generation;
+        long series;
         long refusedGeneration;
         int refusals;
 
@@ -178,7 +183,8 @@ final class WriteOrder {
         int refusals = generation == write.refusedGeneration ? write.refusals : 0;
         CompletableFuture.completedFuture(write.key)
                 .thenApply(key -> write.request.apply(lines.line(generation, key)))
-                .thenCompose(request -> lines.writeOnce(write.call, request, refusals < Guarded.MAX_ATTEMPTS)
+                .thenCompose(request -> lines.writeOnce(
+                                write.call, request, refusals < Guarded.MAX_ATTEMPTS, write.series)
                         .thenAccept(answer -> {
                             if (answer instanceof Outdated) {
                                 write.refusedGeneration = generation;
