@@ -58,8 +58,12 @@ final class LockScript {
     }
 
     LockScript(LockLimits limits) {
+        this(limits, new LockTable(limits));
+    }
+
+    LockScript(LockLimits limits, LockTable table) {
         this.limits = limits;
-        this.table = new LockTable(limits);
+        this.table = table;
     }
 
     /** Opens these sessions. */
