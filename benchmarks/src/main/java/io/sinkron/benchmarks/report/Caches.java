@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
@@ -54,6 +55,35 @@ public final class Caches {
             return write(number, key)
                     .thenCompose(written -> read(number + 1, key))
                     .thenCompose(read -> read(number + 2, key));
+        }
+    }
+
+    /** A client writes a key of which four clients have copies, and they all read it again. */
+    public static final class ClientWrites extends OnCluster {
+        private final List<Sinkron> clients = new ArrayList<>();
+        private final List<CoherentCache<Long, byte[]>> caches = new ArrayList<>();
+
+        /** Starts the clients, and only one member, so that the result doesn't depend on their choice of members. */
+        public ClientWrites() throws IOException {
+            super(1, builder -> {});
+            clients.addAll(cluster.clients(4));
+            clients.forEach(client -> caches.add(client.cache("work", Codec.longs(), Codec.bytes())));
+        }
+
+        @Override
+        public CompletionStage<?> operate(long number) {
+            long key = number % KEYS;
+            return caches.get(0)
+                    .putAsync(key, VALUE, PutOptions.DEFAULT, PATIENT)
+                    .thenCompose(written -> CompletableFuture.allOf(caches.stream()
+                            .map(cache -> cache.getAsync(key, PATIENT))
+                            .toArray(CompletableFuture<?>[]::new)));
+        }
+
+        @Override
+        public void close() throws IOException {
+            clients.forEach(Sinkron::close);
+            super.close();
         }
     }
 

@@ -71,10 +71,12 @@ final class Contests {
                 withRelease(
                         "caches",
                         "Caches",
-                        60,
+                        100,
                         Entry.of("writes of shared keys", "", Caches.Invalidations.class, 256),
                         Entry.of("a write and two reads", "", Caches.SharedWrites.class, 256),
-                        Entry.of("1,000 hits", "", Hits.Strict.class, 1)),
+                        Entry.of("a write and four reads at clients", "", Caches.ClientWrites.class, 256),
+                        Entry.of("1,000 hits", "", Hits.Strict.class, 1),
+                        Entry.of("1,000 hits at a client", "", Hits.AtClient.class, 1)),
                 withRelease(
                         "misses",
                         "Cache misses",
