@@ -7,12 +7,12 @@ import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.cache.CacheRequest.Guarded;
 import io.sinkron.runtime.Platform;
 import io.sinkron.service.Operation;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
@@ -36,7 +36,7 @@ final class WriteOrder {
 
     private final EntryLines lines;
     private final Platform platform;
-    private final Map<Bytes, Lane> lanes = new HashMap<>();
+    private final Map<Bytes, Lane> lanes = new ConcurrentHashMap<>();
     private long places;
 
     /** The open writes of one key. */
@@ -57,7 +57,9 @@ final class WriteOrder {
         }
 
         boolean isClear() {
-            return waiting.isEmpty() && !isAdvancing;
+            synchronized (WriteOrder.this) {
+                return waiting.isEmpty() && !isAdvancing;
+            }
         }
 
         /** Counts a write as in flight, unless it must wait for its generation or for those in flight. */
@@ -112,7 +114,7 @@ final class WriteOrder {
     }
 
     /** Whether a new write of this key would have to wait behind others. */
-    synchronized boolean hasWaiting(Bytes key) {
+    boolean hasWaiting(Bytes key) {
         Lane lane = lanes.get(key);
         return lane != null && !lane.isClear();
     }
@@ -120,12 +122,11 @@ final class WriteOrder {
     /** Sends a new or a refused write, or lets it wait. */
     private void enter(Write<?> write) {
         Operation<?> call = write.call;
+        CompletableFuture<Long> read = lines.read(call);
         // Only the read may reveal that another node has created the cache anew, without this node's options.
-        CompletableFuture<Long> ready = lines.read(call)
-                .thenCompose(present -> lines.isUnconfigured()
-                        ? lines.configure(call).thenApply(done -> present)
-                        : CompletableFuture.completedFuture(present));
-        long known = ready.exceptionally(failure -> UNKNOWN).getNow(UNKNOWN);
+        CompletableFuture<Long> ready = read.thenCompose(
+                present -> lines.isUnconfigured() ? lines.configure(call).thenApply(done -> present) : read);
+        long known = ready.isDone() && !ready.isCompletedExceptionally() ? ready.getNow(UNKNOWN) : UNKNOWN;
         boolean isAdmitted;
         long excessNanos;
         synchronized (this) {
@@ -207,6 +208,9 @@ final class WriteOrder {
         synchronized (this) {
             Lane lane = lanes.get(key);
             if (lane == null || !lane.flying.remove(call) || !lane.flying.isEmpty()) {
+                return;
+            } else if (lane.isClear()) {
+                lanes.remove(key);
                 return;
             }
         }
