@@ -6,7 +6,6 @@ import io.sinkron.machine.cache.Line.ControllerState;
 import io.sinkron.machine.cache.Line.Work;
 import io.sinkron.machine.cache.PendingCalls.PendingCall;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -136,20 +135,6 @@ final class Capacity {
 
     boolean isParked(PendingCall call) {
         return call.queue == regionOf(call.request.key()).parked;
-    }
-
-    /** Takes the waiting writes whose lines have been admitted for other calls. New writes would overtake them. */
-    List<PendingCall> unparkFollowers() {
-        List<PendingCall> found = new ArrayList<>();
-        for (Region<Line> region : awaited) {
-            for (PendingCall call = region.parked.first(); call != null; call = call.next) {
-                if (!call.isRead() && lines.get(call.request.key()) != null) {
-                    found.add(call);
-                }
-            }
-        }
-        found.forEach(call -> call.queue.remove(call));
-        return found;
     }
 
     /** Returns the number of calls that wait for room. */

@@ -87,6 +87,13 @@ final class Evictor {
         return null;
     }
 
+    /** As {@link #nextAdmitted}, but first the writes of this call's key, because new ones would overtake them. */
+    PendingCall admittedAfter(PendingCall call) {
+        Bytes key = call.request.key();
+        PendingCall write = capacity.regionOf(key).parked.pollWrite(key);
+        return write == null ? nextAdmitted() : write;
+    }
+
     /**
      * Makes room for one more line. Returns false if no line can leave at once, so that the call must wait.
      *
