@@ -131,11 +131,13 @@ final class CommittedSend {
             }
             Futures.join(step);
             attempted.forEach(send -> send.ended.complete(null));
+            mostAtOnce = 2 * attempted.size();
         } catch (Throwable failed) {
             if (Failures.isOverload(failed)) {
                 step = SystemPlatform.completeAfter(PAUSE, new CompletableFuture<>(), true);
             } else if (attempted.size() > 1 && !(failed instanceof IndeterminateException)) {
-                mostAtOnce = 1; // a batch is refused as a whole, although the queue may accept some of its messages
+                // A batch is refused as a whole, although the queue may accept some of its messages.
+                mostAtOnce = attempted.size() / 2;
             } else {
                 attempted.forEach(send -> send.giveUp(String.valueOf(failed.getMessage())));
             }

@@ -93,6 +93,21 @@ class LateMessagesTest {
     }
 
     @Test
+    void aBatchThatExceedsTheRoomIsSplitIntoFewSends() {
+        Sinkron member = cluster.node("n1");
+        MessageQueue<String> orders = member.queue("orders", Codec.utf8());
+        orders.configure(QueueSettings.defaults().maxLength(190));
+        cutOff();
+        IntStream.range(0, 195).forEach(i -> commit("m" + i));
+        long before = member.cluster().status().commitIndex();
+        cluster.heal();
+        Apps.await("the rest is reported", () -> logs.with("may be lost").size() == 5);
+        assertEquals(190, orders.stats().ready());
+        long entries = member.cluster().status().commitIndex() - before;
+        assertTrue(entries < 100, entries + " entries");
+    }
+
+    @Test
     void theShutdownWaitsForALateMessage() {
         FullBudget.during(client, () -> commit("placed"));
         app.close();
