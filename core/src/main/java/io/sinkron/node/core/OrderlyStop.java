@@ -34,6 +34,7 @@ import java.util.TreeSet;
  * <ol>
  * <li>It takes no more calls of its clients. Waits end; other calls continue to their ends. Dirty cache lines go to
  *   main memory. It waits for those without a backup, because a lagging node is excluded once the view changes.
+ *   It also waits for a backlog, which would hold up that view.
  * <li>A leader transfers leadership first, because an interrupted stop then harms the others least.
  * <li>It asks for no share of the ring. While it is alive, a view gives its queues and lines to others, as when a node
  *   joins.
