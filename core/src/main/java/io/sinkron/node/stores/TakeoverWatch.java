@@ -29,6 +29,9 @@ final class TakeoverWatch {
     private @Nullable Finding loss;
     private boolean isSurvivor;
 
+    /** The last loss, until a view could report it and stay up. */
+    private @Nullable Finding untold;
+
     TakeoverWatch(NodeId self, long incarnation, long heldUpNanos, Outputs outputs) {
         this.self = self;
         this.incarnation = incarnation;
@@ -78,20 +81,28 @@ final class TakeoverWatch {
     /**
      * Notes a loss if this view has lost two owners since the last active one, because one may have held the backups of
      * the other, or if it outdates loaded values. Only the members of that view warn, so a replay of the log is silent.
+     *
+     * @param hasMajority whether most voters are owners. If not, the cluster is stopping and its findings will vanish, so
+     *     the members of the next view warn too
      */
-    void activated(ViewTable views) {
+    void activated(ViewTable views, boolean hasMajority) {
         List<NodeId> lost = ViewTable.lostOwners(lastActive, views.active());
         boolean hasOutdated = lastActive.epoch() > 0 && views.outdatedBelow() > outdatedBelow;
-        if ((lost.size() > 1 || hasOutdated) && views.active().has(self, incarnation)) {
+        if (lost.size() > 1 || hasOutdated) {
             String cause = lost.size() > 1
                     ? "the members " + lost + " were down together"
                     : "the cluster was restored, or several members were down together";
-            loss = FindingCode.CACHE_LOST_WRITES.finding(cause + ", so recent cache writes and removals may be lost; "
+            untold = FindingCode.CACHE_LOST_WRITES.finding(cause + ", so recent cache writes and removals may be lost; "
                     + (views.outdatedBelow() > 0
                             ? "the loaded values of named caches were discarded, except with keepLoaded"
                             : "loaded values may be outdated too, because the feature level is below 7"));
+        }
+        boolean isMember = views.active().has(self, incarnation);
+        if (untold != null && isMember) {
+            loss = untold;
             isSurvivor = lastActive.has(self, incarnation);
         }
+        untold = isMember || hasMajority ? null : untold;
         lastActive = views.active();
         outdatedBelow = views.outdatedBelow();
     }
@@ -108,6 +119,7 @@ final class TakeoverWatch {
 
     /** Notes that a snapshot may have skipped views, so that the next one can't be compared with the last. */
     void skipped() {
+        untold = null;
         lastActive = View.EMPTY;
     }
 }

@@ -284,6 +284,57 @@ class OutdatedValuesTest {
     }
 
     @Test
+    void aLossDuringTheShutdownIsReportedAfterTheRestart() {
+        start(5, Memory.REPLICATED);
+        nodes.run(0, () -> nodes.node(0).cluster().transferLeadership("n1"));
+        fill(0);
+        nodes.machines().subList(3, 5).forEach(member -> member.crash(false));
+        nodes.machines()
+                .subList(0, 3)
+                .forEach(member -> member.stop(ofSeconds(10).toNanos(), report -> {}));
+        nodes.until(() -> nodes.machines().stream().noneMatch(SimulatedNode::isUp));
+        startAll();
+        assertTrue(warns());
+    }
+
+    @Test
+    void aReplayOfTheWholeLogDoesNotRepeatAReportedLoss() {
+        nodes = new SimulatedNodes(3, SimulatedNodes.SEED);
+        fill(0);
+        killAllAndStart();
+        assertTrue(warns());
+        nodes.machines().forEach(this::stopGracefully);
+        startAll();
+        assertFalse(warns());
+    }
+
+    private void startWithBacklogAt(int writer, int valueBytes) {
+        nodes = new SimulatedNodes(Memory.EXTERNAL, options -> CacheImport.withHeap(options, 128));
+        nodes.run(0, () -> nodes.node(0).cluster().transferLeadership("n1"));
+        fill(writer);
+        forKeys(writer, key -> cache(writer, "import").put(key, "x".repeat(valueBytes)));
+    }
+
+    @Test
+    void aStoppingMemberKeepsItsShareWhileItSavesABacklog() {
+        startWithBacklogAt(1, 400_000);
+        nodes.network().access().rate(nodes.machine(1).id(), 20);
+        var report = nodes.begin(1, () -> nodes.node(1).shutdown(ofSeconds(20)));
+        nodes.until(() -> !nodes.host(0).status().view().members().get(1).isOwner());
+        assertTrue(nodes.store().memoryBytes() > 3_500_000, nodes.store().memoryBytes() + " bytes");
+        assertEquals(0, nodes.await(report).unsaved());
+    }
+
+    @Test
+    void aBacklogDoesNotWaitForARetryWhenItsHolderStops() {
+        startWithBacklogAt(1, 200_000);
+        var began = nodes.now();
+        stopGracefully(nodes.machine(2));
+        long millis = nodes.now().minus(began).toMillis();
+        assertTrue(millis < 150, millis + " ms");
+    }
+
+    @Test
     void aViewDoesNotWaitForRedisWhenOnlyBackupsAreLost() {
         start(5, Memory.EXTERNAL);
         nodes.run(0, () -> nodes.node(0).cluster().transferLeadership("n1"));
