@@ -4,7 +4,9 @@ import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
+import io.sinkron.cache.Durability;
 import io.sinkron.cache.LineState;
+import io.sinkron.cache.PutOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -14,6 +16,9 @@ import java.util.SortedMap;
 final class CacheTour {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final String ROW = "       %-34s %-4s %-4s %-4s";
+
+    /** By default, a replacement is saved immediately, so the state M would be too short to show. */
+    private static final PutOptions SAVED_LATER = PutOptions.DEFAULT.durable(Durability.WRITE_BACK);
 
     private final DemoCluster cluster;
     private final Report report;
@@ -40,14 +45,15 @@ final class CacheTour {
         Await.until(PATIENCE, () -> stateAt(ids.get(0)) == LineState.E);
         row("n1 wrote; the store has the value", LineState.E, LineState.I, LineState.I);
 
-        first.cache().put(Bytes.utf8(key), Bytes.utf8("hello again"));
+        Await.result(
+                first.cache().putAsync(Bytes.utf8(key), Bytes.utf8("hello again"), SAVED_LATER, CallOptions.DEFAULT));
         row("n1 writes once more", LineState.M, LineState.I, LineState.I);
 
         String read = second.cache().get(Bytes.utf8(key)).map(Bytes::asUtf8).orElse("nothing");
         row("n2 reads", LineState.S, LineState.S, LineState.I);
         report.check("n2 reads what n1 wrote last", read, read.equals("hello again"));
 
-        third.cache().put(Bytes.utf8(key), Bytes.utf8("good bye"));
+        Await.result(third.cache().putAsync(Bytes.utf8(key), Bytes.utf8("good bye"), SAVED_LATER, CallOptions.DEFAULT));
         row("n3 writes", LineState.I, LineState.I, LineState.M);
         String after = first.cache().get(Bytes.utf8(key)).map(Bytes::asUtf8).orElse("nothing");
         report.check("n1 lost its copy and reads the value that n3 wrote", after, after.equals("good bye"));
