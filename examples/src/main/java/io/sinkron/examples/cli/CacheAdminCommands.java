@@ -16,9 +16,6 @@ final class CacheAdminCommands {
     /** {@code cache list}. */
     @Command(name = "list", description = "Prints the named caches with their sizes.")
     static final class ListAll extends ReportingCommand {
-        ListAll(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {
@@ -57,10 +54,6 @@ final class CacheAdminCommands {
         @Option(names = "--key-base64", description = "KEY is the base64 of the key's bytes.")
         private boolean isBase64;
 
-        OfEntry(Streams streams) {
-            super(streams);
-        }
-
         String path() {
             return ApiClient.path(ApiClient.path("/caches/", cache, "/entries/"), key, "?base64=" + isBase64);
         }
@@ -69,9 +62,6 @@ final class CacheAdminCommands {
     /** {@code cache show CACHE KEY}. */
     @Command(name = "show", description = "Prints an entry of a named cache, as text or as base64.")
     static final class Show extends OfEntry {
-        Show(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {
@@ -95,9 +85,6 @@ final class CacheAdminCommands {
     /** {@code cache remove CACHE KEY}. */
     @Command(name = "remove", description = "Removes an entry of a named cache at all nodes. Needs the role admin.")
     static final class Remove extends OfEntry {
-        Remove(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {
@@ -121,10 +108,6 @@ final class CacheAdminCommands {
     static final class Clear extends ReportingCommand {
         @Parameters(index = "0", paramLabel = "CACHE", description = "The cache's name.")
         private String cache = "";
-
-        Clear(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {

@@ -4,10 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** {@code cluster check}: prints the findings of all members, and tells the worst by its exit status. */
 @NullMarked
@@ -15,18 +13,9 @@ import picocli.CommandLine.Mixin;
         name = "check",
         description = "Prints the cluster's current problems. Exits with 0 if there are none, 3 for"
                 + " warnings only, 4 for anything worse, and 1 if no node answers.")
-final class CheckCommand implements Callable<Integer> {
+final class CheckCommand extends ClientCommand {
     private static final int WARNINGS = 3;
     private static final int WORSE = 4;
-
-    private final Streams streams;
-
-    @Mixin
-    private final ClientOptions client = new ClientOptions();
-
-    CheckCommand(Streams streams) {
-        this.streams = streams;
-    }
 
     @Override
     public Integer call() {
@@ -63,7 +52,7 @@ final class CheckCommand implements Callable<Integer> {
 
     /** A name that a user chose must neither begin a line of its own nor steer the terminal. */
     private void print(String line) {
-        streams.out().println(line.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", " "));
+        out().println(line.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", " "));
     }
 
     private static String names(JsonNode array) {

@@ -2,10 +2,10 @@ package io.sinkron.examples.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.sinkron.cluster.StateContents;
+import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -14,7 +14,20 @@ import picocli.CommandLine.Option;
 @Command(
         name = "cluster",
         description = "Shows, checks, changes and backs up the cluster.",
-        synopsisSubcommandLabel = "COMMAND")
+        synopsisSubcommandLabel = "COMMAND",
+        subcommands = {
+            ClusterCommand.Status.class,
+            CheckCommand.class,
+            MemberCommands.Add.class,
+            MemberCommands.Remove.class,
+            MemberCommands.Transfer.class,
+            ClusterCommand.Upgrade.class,
+            SettingCommands.Show.class,
+            SettingCommands.Change.class,
+            BackupCommands.Backup.class,
+            BackupCommands.Restore.class,
+            RecoverCommand.class
+        })
 final class ClusterCommand {
     /** Empties a terminal; a file or pipe gets an empty line. */
     private static final String CLEAR = System.console() == null ? System.lineSeparator() : "\033[H\033[2J";
@@ -26,16 +39,7 @@ final class ClusterCommand {
 
     /** {@code cluster status}. */
     @Command(name = "status", description = "Prints the members and the leader, as one node sees them.")
-    static final class Status implements Callable<Integer> {
-        private final Streams streams;
-
-        @Mixin
-        private ClientOptions client;
-
-        Status(Streams streams) {
-            this.streams = streams;
-        }
-
+    static final class Status extends ClientCommand {
         @Option(names = "--watch", description = "Prints the status every second, until interrupted.")
         private boolean watch;
 
@@ -52,21 +56,20 @@ final class ClusterCommand {
                 return 0;
             }
             while (true) {
-                streams.out().print(CLEAR);
+                out().print(CLEAR);
                 try {
                     show(api);
                 } catch (CommandFailure.Unavailable later) {
-                    streams.out().println(later.getMessage());
+                    out().println(later.getMessage());
                 }
-                streams.checkOutput();
+                streams().checkOutput();
                 Thread.sleep(1_000);
             }
         }
 
         private void show(ApiClient api) {
             JsonNode cluster = api.call("GET", "/cluster", null);
-            streams.out()
-                    .printf(
+            out().printf(
                             Locale.ROOT,
                             "node=%s leader=%s term=%d commit=%d applied=%d epoch=%d state=%d/%d level=%d%s%s%n",
                             cluster.path("node").asText(),
@@ -81,13 +84,13 @@ final class ClusterCommand {
                             cluster.path("feature_level").asInt(1),
                             cluster.has("tolerable_failures") ? " may_fail=" + cluster.get("tolerable_failures") : "",
                             cluster.path("state").path("full").asBoolean() ? " FULL" : "");
-            printMembers(streams, cluster);
+            printMembers(out(), cluster);
             if (!cluster.hasNonNull("leader")) {
-                streams.out().println("This node knows no leader, so LIVE says whether it hears from a member.");
+                out().println("This node knows no leader, so LIVE says whether it hears from a member.");
             }
             JsonNode state = cluster.path("state");
             if (state.has("by_kind") && (withState || state.path("full").asBoolean())) {
-                streams.out().println("The state holds " + contents(state).describe());
+                out().println("The state holds " + contents(state).describe());
             }
             if (withState) {
                 state.path("caches").forEach(this::printCache);
@@ -96,8 +99,7 @@ final class ClusterCommand {
 
         /** The name is printed as a JSON string, which keeps control characters from the terminal. */
         private void printCache(JsonNode cache) {
-            streams.out()
-                    .printf(
+            out().printf(
                             Locale.ROOT,
                             "cache=%s entries=%d bytes=%d%s loaded=%d evictions=%d%n",
                             cache.path("name"),
@@ -139,44 +141,34 @@ final class ClusterCommand {
             name = "upgrade",
             description = "Turns on the features of a new release once all members run it, and prints the new"
                     + " feature level. A rollback to the older release is impossible afterwards.")
-    static final class Upgrade implements Callable<Integer> {
-        private final Streams streams;
-
-        @Mixin
-        private ClientOptions client;
-
-        Upgrade(Streams streams) {
-            this.streams = streams;
-        }
-
+    static final class Upgrade extends ClientCommand {
         @Override
         public Integer call() {
             JsonNode answer = client.client().call("POST", "/cluster/upgrade", ApiClient.body());
-            streams.out().println("level=" + answer.path("feature_level").asInt());
+            out().println("level=" + answer.path("feature_level").asInt());
             return 0;
         }
     }
 
     /** The members of an answer, one a line. */
-    static void printMembers(Streams streams, JsonNode answer) {
-        streams.out().printf(Locale.ROOT, ROW, "ID", "ROLE", "LIVE", "VOTER", "ADDRESS", "HTTP", "CLIENTS", "RELEASE");
+    static void printMembers(PrintStream out, JsonNode answer) {
+        out.printf(Locale.ROOT, ROW, "ID", "ROLE", "LIVE", "VOTER", "ADDRESS", "HTTP", "CLIENTS", "RELEASE");
         for (JsonNode member : answer.path("members")) {
-            streams.out()
-                    .printf(
-                            Locale.ROOT,
-                            ROW,
-                            member.path("id").asText(),
-                            member.path("role").asText(),
-                            member.path("live").asBoolean() ? "yes" : "no",
-                            member.path("voter").asBoolean() ? "yes" : "no",
-                            member.path("address").asText(),
-                            member.path("http").asText().isEmpty()
-                                    ? "-"
-                                    : member.path("http").asText(),
-                            member.path("clients").asInt(),
-                            member.path("release").asText().isEmpty()
-                                    ? "-"
-                                    : member.path("release").asText());
+            out.printf(
+                    Locale.ROOT,
+                    ROW,
+                    member.path("id").asText(),
+                    member.path("role").asText(),
+                    member.path("live").asBoolean() ? "yes" : "no",
+                    member.path("voter").asBoolean() ? "yes" : "no",
+                    member.path("address").asText(),
+                    member.path("http").asText().isEmpty()
+                            ? "-"
+                            : member.path("http").asText(),
+                    member.path("clients").asInt(),
+                    member.path("release").asText().isEmpty()
+                            ? "-"
+                            : member.path("release").asText());
         }
     }
 }

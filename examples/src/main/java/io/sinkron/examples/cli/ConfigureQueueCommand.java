@@ -2,11 +2,9 @@ package io.sinkron.examples.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -16,11 +14,7 @@ import picocli.CommandLine.Parameters;
         name = "configure",
         description =
                 "Changes the given settings of a queue, keeps the others, and prints all. Creates the queue if necessary.")
-final class ConfigureQueueCommand implements Callable<Integer> {
-    private final Streams streams;
-
-    @Mixin
-    private final ClientOptions client = new ClientOptions();
+final class ConfigureQueueCommand extends ClientCommand {
 
     @Parameters(index = "0", paramLabel = "NAME", description = "The queue.")
     private String name = "";
@@ -68,10 +62,6 @@ final class ConfigureQueueCommand implements Callable<Integer> {
             description = "How long a deduplication id is remembered.")
     private @Nullable Long windowMillis;
 
-    ConfigureQueueCommand(Streams streams) {
-        this.streams = streams;
-    }
-
     @Override
     public Integer call() {
         ApiClient api = client.client();
@@ -90,7 +80,7 @@ final class ConfigureQueueCommand implements Callable<Integer> {
         if (deadLetter != null) {
             settings.put("dead_letter", deadLetter.isEmpty() ? null : deadLetter);
         }
-        streams.out().println(api.call("PUT", path, settings));
+        out().println(api.call("PUT", path, settings));
         return 0;
     }
 

@@ -6,25 +6,17 @@ import io.sinkron.examples.server.HostPort;
 import io.sinkron.examples.server.StartException;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code demo}: three nodes in this process, and a tour. */
 @Command(
         name = "demo",
         description = "Starts three nodes in this process, runs a tour of the services with checks, and keeps serving.")
-final class DemoCommand implements Callable<Integer> {
+final class DemoCommand extends Subcommand {
     private static final int MAX_PORT = 65_533;
-
-    private final Streams streams;
-
-    @Spec
-    private CommandSpec spec;
 
     @Mixin
     private CommonOptions common;
@@ -61,10 +53,6 @@ final class DemoCommand implements Callable<Integer> {
             description = "Stores messages and cache entries in this Redis. Default: the members store them.")
     private RedisUri redis;
 
-    DemoCommand(Streams streams) {
-        this.streams = streams;
-    }
-
     @Override
     public Integer call() throws StartException {
         if (httpPort < 0 || httpPort > MAX_PORT) {
@@ -79,7 +67,7 @@ final class DemoCommand implements Callable<Integer> {
                             + "' is not a host name or address; leave out the scheme, brackets and the port");
         }
         Demo demo = Demo.start(
-                streams.out(),
+                out(),
                 Optional.ofNullable(dataDirectory),
                 new HostPort(httpHost, httpPort),
                 Optional.ofNullable(redis).map(RedisUri::text));
@@ -87,12 +75,11 @@ final class DemoCommand implements Callable<Integer> {
         int status = demo.play() ? 0 : 1;
         shutdown.status(status);
         if (!once) {
-            streams.out().println();
+            out().println();
             demo.openShop();
-            streams.out()
-                    .println("Open " + demo.urls().get(0)
-                            + " to see what the nodes do, and to break them. They serve at "
-                            + String.join(" ", demo.urls()) + " until this process is ended.");
+            out().println("Open " + demo.urls().get(0)
+                    + " to see what the nodes do, and to break them. They serve at "
+                    + String.join(" ", demo.urls()) + " until this process is ended.");
             shutdown.await();
         }
         demo.close();

@@ -18,7 +18,18 @@ import picocli.CommandLine.Parameters;
 
 /** {@code job}: the records of scheduled jobs. */
 @NullMarked
-@Command(name = "job", description = "Shows, pauses and reruns scheduled jobs.", synopsisSubcommandLabel = "COMMAND")
+@Command(
+        name = "job",
+        description = "Shows, pauses and reruns scheduled jobs.",
+        synopsisSubcommandLabel = "COMMAND",
+        subcommands = {
+            JobCommand.ListAll.class,
+            JobCommand.Show.class,
+            JobCommand.Pause.class,
+            JobCommand.Resume.class,
+            JobCommand.Run.class,
+            JobCommand.Forget.class
+        })
 final class JobCommand {
     @Mixin
     @SuppressWarnings("UnusedVariable") // picocli reads it
@@ -27,10 +38,6 @@ final class JobCommand {
     private abstract static class OfJob extends ReportingCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "The job, including its namespace.")
         String name = "";
-
-        OfJob(Streams streams) {
-            super(streams);
-        }
 
         String path(String action) {
             return ApiClient.path("/jobs/", name, action);
@@ -46,10 +53,6 @@ final class JobCommand {
                 paramLabel = "PREFIX",
                 description = "Lists only the jobs with this prefix.")
         private String prefix = "";
-
-        ListAll(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {
@@ -77,9 +80,6 @@ final class JobCommand {
     /** {@code job show NAME}. */
     @Command(name = "show", description = "Prints a job's state, and the details of its last runs.")
     static final class Show extends OfJob {
-        Show(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {
@@ -103,9 +103,6 @@ final class JobCommand {
     /** {@code job pause NAME}. */
     @Command(name = "pause", description = "Pauses a job in all instances, until it is resumed.")
     static final class Pause extends OfJob {
-        Pause(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {
@@ -121,9 +118,6 @@ final class JobCommand {
     /** {@code job resume NAME}. */
     @Command(name = "resume", description = "Ends a job's pause.")
     static final class Resume extends OfJob {
-        Resume(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {
@@ -139,9 +133,6 @@ final class JobCommand {
     /** {@code job forget NAME}. */
     @Command(name = "forget", description = "Deletes a retired job's record, but not its last tick.")
     static final class Forget extends OfJob {
-        Forget(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {
@@ -160,8 +151,6 @@ final class JobCommand {
         private static final Duration POLL = Duration.ofMillis(250);
         private static final long EXPLAIN_MILLIS = 10_000;
 
-        private final Streams terminal;
-
         @Option(names = "--yes", description = "Doesn't ask for confirmation.")
         private boolean isConfirmed;
 
@@ -174,11 +163,6 @@ final class JobCommand {
                         + " Default: ${DEFAULT-VALUE}")
         private long waitMillis;
 
-        Run(Streams streams) {
-            super(streams);
-            this.terminal = streams;
-        }
-
         @Override
         JsonNode ask(ApiClient api) {
             if (!isConfirmed && !confirm()) {
@@ -187,7 +171,7 @@ final class JobCommand {
             // This read finds a server that answers.
             api.call("GET", "/jobs?limit=1", null);
             JsonNode job = api.callOnce("POST", path("/run"), null);
-            terminal.err().println("Requested a run. Waiting for an instance to pick it up.");
+            err().println("Requested a run. Waiting for an instance to pick it up.");
             long before = job.at("/last_run/token").asLong();
             long requestedNanos = System.nanoTime();
             boolean isExplained = false;
@@ -200,7 +184,7 @@ final class JobCommand {
                     throw new CommandFailure(state + whyNotRun(job));
                 } else if (waitedMillis >= EXPLAIN_MILLIS && !isExplained) {
                     isExplained = true;
-                    terminal.err().println("Still waiting. " + whyNotRun(job) + ".");
+                    err().println("Still waiting. " + whyNotRun(job) + ".");
                 }
                 LockSupport.parkNanos(POLL.toNanos());
                 job = api.call("GET", path(""), null);
@@ -225,11 +209,10 @@ final class JobCommand {
         }
 
         private boolean confirm() {
-            terminal.err()
-                    .print("This repeats the latest tick of " + quoted(name)
-                            + ", even if it has succeeded. Run it again? [y/N] ");
-            terminal.err().flush();
-            Scanner answers = new Scanner(terminal.in(), StandardCharsets.UTF_8);
+            err().print("This repeats the latest tick of " + quoted(name)
+                    + ", even if it has succeeded. Run it again? [y/N] ");
+            err().flush();
+            Scanner answers = new Scanner(streams().in(), StandardCharsets.UTF_8);
             return answers.hasNextLine() && answers.nextLine().strip().matches("(?i)y|yes");
         }
 

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -24,11 +23,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code load}: sends requests at a fixed rate and measures their latencies.
@@ -41,7 +37,7 @@ import picocli.CommandLine.Spec;
         description =
                 "Sends requests at a fixed rate, and prints their latencies. Its locks, queues and keys begin with"
                         + " 'load-'.")
-final class LoadCommand implements Callable<Integer> {
+final class LoadCommand extends ClientCommand {
     private static final int MAX_RATE = 1_000_000;
     private static final int MAX_SECONDS = 86_400;
     private static final int MAX_CONNECTIONS = 10_000;
@@ -61,14 +57,6 @@ final class LoadCommand implements Callable<Integer> {
     private static final byte[] VALUE = JsonWriter.object(w -> w.text("value", BODY));
     private static final byte[] MESSAGE =
             JsonWriter.object(w -> w.objects("messages", List.of(BODY), (message, body) -> message.text("body", body)));
-
-    private final Streams streams;
-
-    @Spec
-    private CommandSpec spec;
-
-    @Mixin
-    private ClientOptions client;
 
     @Option(
             names = "--rate",
@@ -115,10 +103,6 @@ final class LoadCommand implements Callable<Integer> {
         cache
     }
 
-    LoadCommand(Streams streams) {
-        this.streams = streams;
-    }
-
     private void check(String option, int value, int max) {
         if (value < 1 || value > max) {
             throw new ParameterException(
@@ -159,12 +143,12 @@ final class LoadCommand implements Callable<Integer> {
         connecting.await();
         startNanos.complete(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(100));
         LoadReport result = watch(running, startNanos.join());
-        result.print(streams.out(), errors());
+        result.print(out(), errors());
         if (report != null) {
             Files.writeString(
                     report,
                     result.html("sinkron load: " + rate + " requests/s for " + seconds + " s, " + mix, errors()));
-            streams.out().println("report: " + report);
+            out().println("report: " + report);
         }
         return errors.isEmpty() ? 0 : 1;
     }
@@ -190,7 +174,7 @@ final class LoadCommand implements Callable<Integer> {
             }
             Second second = result.add(all, errors());
             if (!isOver) {
-                streams.out().println(second);
+                out().println(second);
             }
         }
         return result;

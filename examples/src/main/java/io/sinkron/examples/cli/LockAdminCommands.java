@@ -27,10 +27,6 @@ final class LockAdminCommands {
                 description = "Lists only the names that begin with this prefix.")
         private String prefix = "";
 
-        ListAll(Streams streams) {
-            super(streams);
-        }
-
         @Override
         JsonNode ask(ApiClient api) {
             return api.pages(ApiClient.path("/locks?limit=1000&prefix=", prefix, ""), "locks", Integer.MAX_VALUE);
@@ -62,10 +58,6 @@ final class LockAdminCommands {
     static final class Show extends ReportingCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "The lock.")
         private String name = "";
-
-        Show(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {
@@ -117,10 +109,6 @@ final class LockAdminCommands {
         private String name = "";
 
         private boolean wasKept;
-
-        Release(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {

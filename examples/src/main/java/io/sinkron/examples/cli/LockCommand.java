@@ -4,21 +4,26 @@ import io.sinkron.common.Limits;
 import io.sinkron.lock.LockRequest;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code lock}: clients of the lock manager. */
 @Command(
         name = "lock",
         description = "Runs a command under a lock, and inspects locks and scheduled jobs.",
-        synopsisSubcommandLabel = "COMMAND")
+        synopsisSubcommandLabel = "COMMAND",
+        subcommands = {
+            LockCommand.Run.class,
+            LockAdminCommands.ListAll.class,
+            LockAdminCommands.Show.class,
+            LockAdminCommands.Release.class,
+            TickCommands.Show.class,
+            TickCommands.Forget.class
+        })
 final class LockCommand {
     @Mixin
     private CommonOptions common;
@@ -29,15 +34,7 @@ final class LockCommand {
             description =
                     "Runs a command while it holds a lock, and exits with the command's status. The command finds the"
                             + " fencing token in SINKRON_FENCING_TOKEN.")
-    static final class Run implements Callable<Integer> {
-
-        private final Streams streams;
-
-        @Spec
-        private CommandSpec spec;
-
-        @Mixin
-        private ClientOptions client;
+    static final class Run extends ClientCommand {
 
         @Option(
                 names = "--shared",
@@ -72,10 +69,6 @@ final class LockCommand {
                 description = "The command, after --.")
         private List<String> command;
 
-        Run(Streams streams) {
-            this.streams = streams;
-        }
-
         @Override
         public Integer call() throws InterruptedException {
             HeldLock.Wanted wanted = new HeldLock.Wanted(
@@ -83,7 +76,7 @@ final class LockCommand {
                     shared ? "shared" : "exclusive",
                     within("--wait-ms", waitMillis, 0, LockRequest.MAX_WAIT.toMillis()),
                     within("--ttl-ms", ttlMillis, Limits.MIN_SESSION_MILLIS, Limits.MAX_SESSION_MILLIS));
-            return new LockedRun(client.client(), wanted, command, streams.err()).run();
+            return new LockedRun(client.client(), wanted, command, err()).run();
         }
 
         private Duration within(String option, long millis, long min, long max) {

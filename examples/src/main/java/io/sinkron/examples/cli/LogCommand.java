@@ -8,19 +8,17 @@ import io.sinkron.wal.LogRepair.RepairPlan;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code log}: looks at the log of a node that doesn't run, and repairs it when told to. See docs/backup.md. */
 @Command(
         name = "log",
         description = "Verifies or repairs the Raft log of a stopped node.",
-        synopsisSubcommandLabel = "COMMAND")
+        synopsisSubcommandLabel = "COMMAND",
+        subcommands = {LogCommand.Verify.class, LogCommand.Repair.class})
 final class LogCommand {
     private static final int WELL = 0;
     private static final int DAMAGED = 1;
@@ -33,23 +31,17 @@ final class LogCommand {
             name = "verify",
             description =
                     "Reports a log's contents and any damage, without changing it. Exits with 1 if it is damaged.")
-    static final class Verify implements Callable<Integer> {
-        private final Streams streams;
-
+    static final class Verify extends Subcommand {
         @Mixin
         private CommonOptions common;
 
         @Mixin
         private LogDirectory directory;
 
-        Verify(Streams streams) {
-            this.streams = streams;
-        }
-
         @Override
         public Integer call() throws IOException {
             LogReport report = directory.use(LogInspector::inspect);
-            print(report, streams.out());
+            print(report, out());
             return report.isWhole() ? WELL : DAMAGED;
         }
 
@@ -128,13 +120,8 @@ final class LogCommand {
                 "The node then rejoins as if it had a new disk, because it may have lost writes that"
                         + " it had acknowledged."
             })
-    static final class Repair implements Callable<Integer> {
+    static final class Repair extends Subcommand {
         private static final String WRITE = "--write";
-
-        private final Streams streams;
-
-        @Spec
-        private CommandSpec spec;
 
         @Mixin
         private CommonOptions common;
@@ -148,16 +135,12 @@ final class LogCommand {
                         + " from an environment variable or a file.")
         private boolean ignored;
 
-        Repair(Streams streams) {
-            this.streams = streams;
-        }
-
         @Override
         public Integer call() throws IOException {
             boolean isWrite = spec.commandLine().getParseResult().hasMatchedOption(WRITE);
             long now = System.currentTimeMillis();
             RepairPlan plan = directory.use(disk -> isWrite ? LogRepair.repair(disk, now) : LogRepair.plan(disk, now));
-            print(plan, isWrite, streams.out());
+            print(plan, isWrite, out());
             return isWrite || !plan.isNeeded() ? WELL : DAMAGED;
         }
 

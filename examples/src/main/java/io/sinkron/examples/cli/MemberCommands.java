@@ -4,9 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.sinkron.examples.server.HostPort;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -18,12 +16,7 @@ final class MemberCommands {
 
     /** {@code cluster add ID ADDRESS}. */
     @Command(name = "add", description = "Adds a node that was started with --join, and waits until it is a member.")
-    static final class Add implements Callable<Integer> {
-        private final Streams streams;
-
-        @Mixin
-        private ClientOptions client;
-
+    static final class Add extends ClientCommand {
         @Parameters(index = "0", paramLabel = "ID", description = "The node's name.")
         private String id;
 
@@ -53,10 +46,6 @@ final class MemberCommands {
                 description = "How long to wait for the change. Default: ${DEFAULT-VALUE}.")
         private long timeoutMillis;
 
-        Add(Streams streams) {
-            this.streams = streams;
-        }
-
         @Override
         public Integer call() {
             ObjectNode body = ApiClient.body();
@@ -66,19 +55,14 @@ final class MemberCommands {
                     .put("voter", !isLearner);
             JsonNode answer = client.client()
                     .call("POST", "/cluster/members" + TIMEOUT + timeoutMillis, body, Duration.ofMillis(timeoutMillis));
-            ClusterCommand.printMembers(streams, answer);
+            ClusterCommand.printMembers(out(), answer);
             return 0;
         }
     }
 
     /** {@code cluster remove ID}. */
     @Command(name = "remove", description = "Removes a node from the cluster, and waits until it has left.")
-    static final class Remove implements Callable<Integer> {
-        private final Streams streams;
-
-        @Mixin
-        private ClientOptions client;
-
+    static final class Remove extends ClientCommand {
         @Parameters(index = "0", paramLabel = "ID", description = "The node's name.")
         private String id;
 
@@ -90,10 +74,6 @@ final class MemberCommands {
                 description = "How long to wait for the change. Default: ${DEFAULT-VALUE}.")
         private long timeoutMillis;
 
-        Remove(Streams streams) {
-            this.streams = streams;
-        }
-
         @Override
         public Integer call() {
             JsonNode answer = client.client()
@@ -102,29 +82,20 @@ final class MemberCommands {
                             ApiClient.path("/cluster/members/", id, TIMEOUT + timeoutMillis),
                             null,
                             Duration.ofMillis(timeoutMillis));
-            ClusterCommand.printMembers(streams, answer);
+            ClusterCommand.printMembers(out(), answer);
             return 0;
         }
     }
 
     /** {@code cluster transfer [ID]}. */
     @Command(name = "transfer", description = "Transfers leadership, and prints the new leader.")
-    static final class Transfer implements Callable<Integer> {
-        private final Streams streams;
-
-        @Mixin
-        private ClientOptions client;
-
+    static final class Transfer extends ClientCommand {
         @Parameters(
                 index = "0",
                 arity = "0..1",
                 paramLabel = "ID",
                 description = "The member that should become the leader. Default: any other voter.")
         private String id;
-
-        Transfer(Streams streams) {
-            this.streams = streams;
-        }
 
         @Override
         public Integer call() {
@@ -133,7 +104,7 @@ final class MemberCommands {
                 body.put("to", id);
             }
             JsonNode answer = client.client().call("POST", "/cluster/leader", body);
-            streams.out().println(answer.path("leader").asText());
+            out().println(answer.path("leader").asText());
             return 0;
         }
     }

@@ -12,16 +12,13 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code migrate}: brings the data of a stopped cluster from before release 0.1.0 over to this release. */
 @Command(
@@ -33,13 +30,8 @@ import picocli.CommandLine.Spec;
         })
 @NullMarked
 @SuppressWarnings({"NullAway.Init", "UnusedVariable"}) // Picocli sets the fields, and reads the common options.
-final class MigrateCommand implements Callable<Integer> {
+final class MigrateCommand extends Subcommand {
     private static final int LOCK_LIMITS = 10;
-
-    private final Streams streams;
-
-    @Spec
-    private CommandSpec spec;
 
     @Mixin
     private CommonOptions common;
@@ -107,10 +99,6 @@ final class MigrateCommand implements Callable<Integer> {
             description = "For embedded nodes that set them: the ten components of their LockLimits, in order.")
     private List<Integer> lockLimits = List.of();
 
-    MigrateCommand(Streams streams) {
-        this.streams = streams;
-    }
-
     @Override
     public Integer call() throws IOException {
         MigrationPlan plan;
@@ -119,7 +107,7 @@ final class MigrateCommand implements Callable<Integer> {
         } catch (IllegalArgumentException wrong) {
             throw new ParameterException(spec.commandLine(), wrong.getMessage(), wrong);
         }
-        Migration.run(plan).forEach(streams.out()::println);
+        Migration.run(plan).forEach(out()::println);
         return 0;
     }
 

@@ -38,10 +38,6 @@ final class QueueAdminCommands {
         @Parameters(index = "0", paramLabel = "NAME", description = "The queue.")
         String name = "";
 
-        OfQueue(Streams streams) {
-            super(streams);
-        }
-
         String path(String rest) {
             return ApiClient.path("/queues/", name, rest);
         }
@@ -50,9 +46,6 @@ final class QueueAdminCommands {
     /** {@code queue list}. */
     @Command(name = "list", description = "Prints all queues with their message counts.")
     static final class ListAll extends ReportingCommand {
-        ListAll(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {
@@ -82,9 +75,6 @@ final class QueueAdminCommands {
     /** {@code queue stats NAME}. */
     @Command(name = "stats", description = "Prints a queue's statistics and settings.")
     static final class Stats extends OfQueue {
-        Stats(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {
@@ -122,10 +112,6 @@ final class QueueAdminCommands {
 
         @Option(names = "--max", paramLabel = "N", description = "The maximum number of messages to print. Default: 20")
         private int max = 20;
-
-        Peek(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {
@@ -184,10 +170,6 @@ final class QueueAdminCommands {
         @Option(names = "--max", paramLabel = "N", description = "The maximum number of messages to move. Default: all")
         private @Nullable Integer max;
 
-        Redrive(Streams streams) {
-            super(streams);
-        }
-
         @Override
         JsonNode ask(ApiClient api) {
             api.call("GET", path(""), null);
@@ -238,10 +220,6 @@ final class QueueAdminCommands {
                 description = "Also removes the redriven messages that still wait for their target.")
         private boolean discardRedriven;
 
-        Purge(Streams streams) {
-            super(streams);
-        }
-
         @Override
         JsonNode ask(ApiClient api) {
             api.call("GET", path(""), null);
@@ -258,9 +236,6 @@ final class QueueAdminCommands {
     /** {@code queue drop NAME}. The result describes the queue just before its removal. */
     @Command(name = "drop", description = "Permanently removes a queue, with its messages and settings.")
     static final class Drop extends OfQueue {
-        Drop(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {
@@ -278,9 +253,6 @@ final class QueueAdminCommands {
     /** {@code queue pause NAME}. */
     @Command(name = "pause", description = "Stops a queue's deliveries. The queue still accepts new messages.")
     static final class Pause extends OfQueue {
-        Pause(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {
@@ -298,9 +270,6 @@ final class QueueAdminCommands {
     /** {@code queue resume NAME}. */
     @Command(name = "resume", description = "Lets a paused queue deliver again.")
     static final class Resume extends OfQueue {
-        Resume(Streams streams) {
-            super(streams);
-        }
 
         @Override
         JsonNode ask(ApiClient api) {

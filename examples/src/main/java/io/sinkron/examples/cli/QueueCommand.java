@@ -11,20 +11,33 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code queue}: clients of the queues. */
 @Command(
         name = "queue",
         description = "Sends and receives messages, and manages queues.",
-        synopsisSubcommandLabel = "COMMAND")
+        synopsisSubcommandLabel = "COMMAND",
+        subcommands = {
+            QueueCommand.Send.class,
+            QueueCommand.Receive.class,
+            QueueCommand.Ack.class,
+            QueueAdminCommands.ListAll.class,
+            QueueAdminCommands.Stats.class,
+            QueueAdminCommands.Peek.class,
+            QueueAdminCommands.Redrive.class,
+            QueueAdminCommands.Purge.class,
+            QueueAdminCommands.Drop.class,
+            QueueAdminCommands.Pause.class,
+            QueueAdminCommands.Resume.class,
+            ConfigureQueueCommand.class,
+            QueueCommand.Cancel.class,
+            QueueCommand.Reschedule.class
+        })
 final class QueueCommand {
     @Mixin
     private CommonOptions common;
@@ -33,19 +46,11 @@ final class QueueCommand {
     @Command(
             name = "send",
             description = "Sends a message, or with - each line of the standard input; prints their ids.")
-    static final class Send implements Callable<Integer> {
+    static final class Send extends ClientCommand {
         private static final int BATCH = 100;
 
         /** Leaves room for the JSON: each character of a body may take six. */
         private static final int BATCH_CHARACTERS = 100_000;
-
-        private final Streams streams;
-
-        @Spec
-        private CommandSpec spec;
-
-        @Mixin
-        private ClientOptions client;
 
         @Parameters(index = "0", paramLabel = "NAME", description = "The queue.")
         private String name;
@@ -62,15 +67,11 @@ final class QueueCommand {
                         + " a byte order mark and without the carriage return of CRLF.")
         private boolean raw;
 
-        Send(Streams streams) {
-            this.streams = streams;
-        }
-
         @Override
         public Integer call() throws IOException {
             ApiClient api = client.client();
             if (body.equals("-")) {
-                sendLines(api, new TextReader(streams.in()));
+                sendLines(api, new TextReader(streams().in()));
             } else {
                 send(api, new ArrayList<>(List.of(body)));
             }
@@ -133,8 +134,8 @@ final class QueueCommand {
             batch.clear();
             JsonNode stored = api.call("POST", ApiClient.path("/queues/", name, "/enqueue"), request);
             stored.path("messages")
-                    .forEach(message -> streams.out().println(message.path("id").asText()));
-            streams.checkOutput();
+                    .forEach(message -> out().println(message.path("id").asText()));
+            streams().checkOutput();
         }
     }
 
@@ -143,12 +144,7 @@ final class QueueCommand {
             name = "receive",
             description = "Receives messages, and prints a line for each: the receipt, a tab and the body, or"
                     + " only the body with --ack. A message that can't be printed returns to the queue.")
-    static final class Receive implements Callable<Integer> {
-        private final Streams streams;
-
-        @Mixin
-        private ClientOptions client;
-
+    static final class Receive extends ClientCommand {
         @Option(
                 names = "--max",
                 defaultValue = "1",
@@ -169,10 +165,6 @@ final class QueueCommand {
 
         @Parameters(index = "0", paramLabel = "NAME", description = "The queue.")
         private String name;
-
-        Receive(Streams streams) {
-            this.streams = streams;
-        }
 
         @Override
         public Integer call() throws IOException {
@@ -216,8 +208,8 @@ final class QueueCommand {
             }
             line.writeBytes(body(message));
             line.writeBytes(System.lineSeparator().getBytes(StandardCharsets.UTF_8));
-            streams.out().writeBytes(line.toByteArray());
-            streams.checkOutput();
+            out().writeBytes(line.toByteArray());
+            streams().checkOutput();
         }
 
         /** Returns the messages at once, as never delivered, instead of failed after their visibility timeout. */
@@ -233,9 +225,8 @@ final class QueueCommand {
                     api.call("POST", path, receipts(receipts));
                 }
             } catch (CommandFailure failed) {
-                streams.err()
-                        .println(receipts.size() + " message(s) return after their visibility timeout: "
-                                + failed.getMessage());
+                err().println(receipts.size() + " message(s) return after their visibility timeout: "
+                        + failed.getMessage());
             }
         }
 
@@ -248,12 +239,7 @@ final class QueueCommand {
 
     /** {@code queue ack NAME RECEIPT…}. */
     @Command(name = "ack", description = "Acknowledges delivered messages, which removes them from the queue.")
-    static final class Ack implements Callable<Integer> {
-        private final Streams streams;
-
-        @Mixin
-        private ClientOptions client;
-
+    static final class Ack extends ClientCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "The queue.")
         private String name;
 
@@ -264,13 +250,9 @@ final class QueueCommand {
                 description = "The receipts that receive printed.")
         private List<String> receipts;
 
-        Ack(Streams streams) {
-            this.streams = streams;
-        }
-
         @Override
         public Integer call() {
-            streams.out().println("acked " + ack(client.client(), name, receipts));
+            out().println("acked " + ack(client.client(), name, receipts));
             return 0;
         }
 
@@ -296,27 +278,18 @@ final class QueueCommand {
             name = "cancel",
             description = "Removes a ready or delayed message, given the id that send printed. Fails if the"
                     + " message is in flight or gone.")
-    static final class Cancel implements Callable<Integer> {
-        private final Streams streams;
-
-        @Mixin
-        private ClientOptions client;
-
+    static final class Cancel extends ClientCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "The queue.")
         private String name;
 
         @Parameters(index = "1", paramLabel = "ID", description = "The message's id.")
         private String id;
 
-        Cancel(Streams streams) {
-            this.streams = streams;
-        }
-
         @Override
         public Integer call() {
             String path = ApiClient.path("/queues/", name, ApiClient.path("/messages/", id, ""));
             expect(client.client().call("DELETE", path, null), "cancelled", name, id);
-            streams.out().println("cancelled " + id);
+            out().println("cancelled " + id);
             return 0;
         }
     }
@@ -326,12 +299,7 @@ final class QueueCommand {
             name = "reschedule",
             description = "Changes when a ready or delayed message is delivered, given the id that send"
                     + " printed. Fails if the message is in flight or gone.")
-    static final class Reschedule implements Callable<Integer> {
-        private final Streams streams;
-
-        @Mixin
-        private ClientOptions client;
-
+    static final class Reschedule extends ClientCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "The queue.")
         private String name;
 
@@ -345,17 +313,13 @@ final class QueueCommand {
                 description = "The new delay, counted from now; 0 makes the message ready immediately.")
         private long delayMillis;
 
-        Reschedule(Streams streams) {
-            this.streams = streams;
-        }
-
         @Override
         public Integer call() {
             String path = ApiClient.path("/queues/", name, ApiClient.path("/messages/", id, "/reschedule"));
             JsonNode answer =
                     client.client().call("POST", path, ApiClient.body().put("delay_ms", delayMillis));
             expect(answer, "rescheduled", name, id);
-            streams.out().println("rescheduled " + id);
+            out().println("rescheduled " + id);
             return 0;
         }
     }

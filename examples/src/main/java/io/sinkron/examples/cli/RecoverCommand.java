@@ -5,12 +5,9 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Instant;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code cluster recover DIR}: restores a cluster after a majority was lost for good. See docs/backup.md. */
 @Command(
@@ -19,13 +16,8 @@ import picocli.CommandLine.Spec;
             "Shows what data a new cluster of only this node would have. With --write, creates that cluster.",
             "Use it on a stopped node after a majority of the voters has been lost permanently."
         })
-final class RecoverCommand implements Callable<Integer> {
+final class RecoverCommand extends Subcommand {
     private static final String WRITE = "--write";
-
-    private final Streams streams;
-
-    @Spec
-    private CommandSpec spec;
 
     @Mixin
     private CommonOptions common;
@@ -39,16 +31,12 @@ final class RecoverCommand implements Callable<Integer> {
                     + " from an environment variable or a file.")
     private boolean ignored;
 
-    RecoverCommand(Streams streams) {
-        this.streams = streams;
-    }
-
     @Override
     public Integer call() throws IOException {
         boolean isWrite = spec.commandLine().getParseResult().hasMatchedOption(WRITE);
         ClusterRecovery.Plan plan =
                 directory.use(disk -> isWrite ? ClusterRecovery.recover(disk) : ClusterRecovery.plan(disk));
-        print(plan, isWrite, streams.out());
+        print(plan, isWrite, out());
         return 0;
     }
 

@@ -2,25 +2,14 @@ package io.sinkron.examples.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.PrintStream;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** A command whose result is one JSON object: it prints that for scripts, and a table or a sentence for people. */
 @NullMarked
-abstract class ReportingCommand implements Callable<Integer> {
-    private final Streams streams;
-
-    @Mixin
-    private ClientOptions client = new ClientOptions();
-
+abstract class ReportingCommand extends ClientCommand {
     @Option(names = "--json", description = "Prints one line of JSON, with the fields of the HTTP API.")
     private boolean isJson;
-
-    ReportingCommand(Streams streams) {
-        this.streams = streams;
-    }
 
     /** Makes the command's calls, and returns its result. */
     abstract JsonNode ask(ApiClient api);
@@ -32,9 +21,9 @@ abstract class ReportingCommand implements Callable<Integer> {
     public final Integer call() {
         JsonNode result = ask(client.client());
         if (isJson) {
-            streams.out().println(result);
+            out().println(result);
         } else {
-            print(result, streams.out());
+            print(result, out());
         }
         return 0;
     }

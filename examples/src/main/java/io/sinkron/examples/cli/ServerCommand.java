@@ -23,24 +23,16 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code server}: runs one node until SIGTERM or SIGINT. */
 @Command(name = "server", description = "Runs one member or client until SIGTERM.")
-final class ServerCommand implements Callable<Integer> {
-
-    private final Streams streams;
-
-    @Spec
-    private CommandSpec spec;
+final class ServerCommand extends Subcommand {
 
     @Mixin
     private CommonOptions common;
@@ -219,10 +211,6 @@ final class ServerCommand implements Callable<Integer> {
             description = "The format of log lines: text, or one JSON object per line. Default: ${DEFAULT-VALUE}")
     private LogFormat logFormat;
 
-    ServerCommand(Streams streams) {
-        this.streams = streams;
-    }
-
     @Override
     public Integer call() throws StartException {
         if (logFormat == LogFormat.json) {
@@ -232,8 +220,8 @@ final class ServerCommand implements Callable<Integer> {
         Shutdown shutdown = Shutdown.onSignal(node::close);
         node.whenReady().thenRun(() -> {
             String ready = "ready node=" + node.sinkron().cluster().self() + " http=" + node.http();
-            streams.out().println(logFormat == LogFormat.json ? ServerLog.json("INFO", ready) : ready);
-            streams.out().flush();
+            out().println(logFormat == LogFormat.json ? ServerLog.json("INFO", ready) : ready);
+            out().flush();
         });
         try {
             node.whenStopped().toCompletableFuture().join();

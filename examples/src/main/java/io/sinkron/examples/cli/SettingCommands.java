@@ -1,58 +1,40 @@
 package io.sinkron.examples.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.io.PrintStream;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
 /** The commands that show and change what all nodes have agreed on. */
 final class SettingCommands {
     private SettingCommands() {}
 
-    private static void print(Streams streams, JsonNode answer) {
+    private static void print(PrintStream out, JsonNode answer) {
         answer.path("settings")
                 .properties()
-                .forEach(setting -> streams.out()
-                        .printf(
-                                Locale.ROOT,
-                                "%-26s %d%n",
-                                setting.getKey(),
-                                setting.getValue().asLong()));
+                .forEach(setting -> out.printf(
+                        Locale.ROOT,
+                        "%-26s %d%n",
+                        setting.getKey(),
+                        setting.getValue().asLong()));
     }
 
     /** {@code cluster settings}. */
     @Command(name = "settings", description = "Prints the settings that all nodes share.")
-    static final class Show implements Callable<Integer> {
-        private final Streams streams;
-
-        @Mixin
-        private ClientOptions client;
-
-        Show(Streams streams) {
-            this.streams = streams;
-        }
-
+    static final class Show extends ClientCommand {
         @Override
         public Integer call() {
-            print(streams, client.client().call("GET", "/cluster/settings", null));
+            print(out(), client.client().call("GET", "/cluster/settings", null));
             return 0;
         }
     }
 
     /** {@code cluster set NAME VALUE}. */
     @Command(name = "set", description = "Changes a setting for all nodes, and prints the new settings.")
-    static final class Change implements Callable<Integer> {
-        private final Streams streams;
-
-        @Mixin
-        private ClientOptions client;
-
+    static final class Change extends ClientCommand {
         @Parameters(
                 index = "0",
                 paramLabel = "NAME",
@@ -62,17 +44,10 @@ final class SettingCommands {
         @Parameters(index = "1", paramLabel = "VALUE", description = "An integer, or a time such as 5s.")
         private String value;
 
-        @Spec
-        private CommandSpec spec;
-
-        Change(Streams streams) {
-            this.streams = streams;
-        }
-
         @Override
         public Integer call() {
             String path = ApiClient.path("/cluster/settings/", name, "");
-            print(streams, client.client().call("PUT", path, ApiClient.body().put("value", number())));
+            print(out(), client.client().call("PUT", path, ApiClient.body().put("value", number())));
             return 0;
         }
 

@@ -4,10 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -21,12 +19,7 @@ final class TickCommands {
             name = "ticks",
             description = "Prints each scheduled job's last tick (the due time of its last run), when that was"
                     + " recorded, and the job's name.")
-    static final class Show implements Callable<Integer> {
-        private final Streams streams;
-
-        @Mixin
-        private ClientOptions client = new ClientOptions();
-
+    static final class Show extends ClientCommand {
         @Parameters(
                 index = "0",
                 arity = "0..1",
@@ -39,15 +32,11 @@ final class TickCommands {
                 description = "Prints a table that also shows who runs each job and any problems with it.")
         private boolean hasDetails;
 
-        Show(Streams streams) {
-            this.streams = streams;
-        }
-
         @Override
         public Integer call() {
             ApiClient api = client.client();
             if (hasDetails) {
-                new JobReport(api, prefix).print(streams.out());
+                new JobReport(api, prefix).print(out());
                 return 0;
             }
             // Scripts read these lines, and take all that follows the second tab for the name.
@@ -57,9 +46,8 @@ final class TickCommands {
                 for (JsonNode tick : page.path("ticks")) {
                     Instant began =
                             Instant.ofEpochMilli(tick.path("began_at_ms").asLong());
-                    streams.out()
-                            .println(tick.path("tick") + "\t" + began + "\t"
-                                    + tick.path("name").asText());
+                    out().println(tick.path("tick") + "\t" + began + "\t"
+                            + tick.path("name").asText());
                 }
                 after = page.path("next").asText();
             } while (!after.isEmpty());
@@ -76,23 +64,14 @@ final class TickCommands {
             name = "forget-tick",
             description = "Deletes the record of a scheduled job's last run, so that it can run again for the"
                     + " same or an earlier time.")
-    static final class Forget implements Callable<Integer> {
-        private final Streams streams;
-
-        @Mixin
-        private ClientOptions client = new ClientOptions();
-
+    static final class Forget extends ClientCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "The job.")
         private String name = "";
-
-        Forget(Streams streams) {
-            this.streams = streams;
-        }
 
         @Override
         public Integer call() {
             JsonNode answer = client.client().call("DELETE", ApiClient.path("/ticks/", name, ""), null);
-            streams.out().println(answer.path("deleted").asBoolean() ? "deleted" : "absent");
+            out().println(answer.path("deleted").asBoolean() ? "deleted" : "absent");
             return 0;
         }
     }
