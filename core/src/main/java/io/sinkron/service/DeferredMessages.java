@@ -40,18 +40,18 @@ public final class DeferredMessages {
 
     /** Throws a {@link BadRequestException} if the message exceeds a limit that {@link Message} documents. */
     public static void check(Message<Bytes> message) {
-        range("priority", message.priority(), 0, Limits.MAX_PRIORITY);
+        Arguments.range("priority", message.priority(), 0, Limits.MAX_PRIORITY);
         time("delay", message.delay());
         time("timeToLive", message.timeToLive());
         bytes("deduplicationId", message.deduplicationId(), 0, Limits.MAX_ID_BYTES);
         bytes("group", message.group(), 0, Limits.MAX_ID_BYTES);
-        range("the number of headers", message.headers().size(), 0, Limits.MAX_HEADERS);
+        Arguments.range("the number of headers", message.headers().size(), 0, Limits.MAX_HEADERS);
         long bytes = message.value().size();
         for (var header : message.headers().entrySet()) {
             bytes += bytes("a header's name", header.getKey(), 1, Limits.MAX_HEADER_NAME_BYTES);
             bytes += bytes("the header " + header.getKey(), header.getValue(), 0, Limits.MAX_HEADER_VALUE_BYTES);
         }
-        range("the number of bytes", bytes, 0, Limits.MAX_SEND_BYTES);
+        Arguments.range("the number of bytes", bytes, 0, Limits.MAX_SEND_BYTES);
     }
 
     private static void time(String name, Duration time) {
@@ -63,13 +63,7 @@ public final class DeferredMessages {
 
     private static int bytes(String name, String text, int least, int most) {
         int bytes = Bytes.utf8(text).size();
-        range("the number of bytes of " + name, bytes, least, most);
+        Arguments.range("the number of bytes of " + name, bytes, least, most);
         return bytes;
-    }
-
-    private static void range(String name, long value, long least, long most) {
-        if (value < least || value > most) {
-            throw Arguments.bad(name, name + " is " + value + ", but must be between " + least + " and " + most);
-        }
     }
 }
