@@ -2,13 +2,13 @@ package io.sinkron.spring.cache;
 
 import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
-import io.sinkron.runtime.SystemPlatform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -33,6 +33,7 @@ final class CacheOutage {
     private final CompletableFuture<Void> stopped;
     private final String cache;
     private final boolean isRequired;
+    private final BiConsumer<Duration, Runnable> timer;
     private final Supplier<CompletableFuture<?>> probe;
     private final Function<@Nullable String, CompletableFuture<?>> eviction;
 
@@ -51,6 +52,7 @@ final class CacheOutage {
     private long nextWarningNanos = System.nanoTime();
 
     /**
+     * @param timer runs a task after a delay
      * @param probe succeeds if the cluster serves the cache
      * @param eviction removes a key, or all keys for null
      */
@@ -58,12 +60,14 @@ final class CacheOutage {
             Sinkron node,
             String cache,
             boolean isRequired,
+            BiConsumer<Duration, Runnable> timer,
             Supplier<CompletableFuture<?>> probe,
             Function<@Nullable String, CompletableFuture<?>> eviction) {
         this.node = node;
         this.stopped = node.whenStopped();
         this.cache = cache;
         this.isRequired = isRequired;
+        this.timer = timer;
         this.probe = probe;
         this.eviction = eviction;
     }
@@ -88,7 +92,7 @@ final class CacheOutage {
         if (!isBehind) {
             isBehind = true;
             warnIfDue();
-            SystemPlatform.runLater(RECOVERY_PAUSE, this::recover);
+            timer.accept(RECOVERY_PAUSE, this::recover);
         }
     }
 
@@ -120,7 +124,7 @@ final class CacheOutage {
         if (stopped.isDone()) {
             giveUp();
         } else if (!node.cluster().isReady(ServiceKind.CACHES)) {
-            SystemPlatform.runLater(RECOVERY_PAUSE, this::recover);
+            timer.accept(RECOVERY_PAUSE, this::recover);
         } else {
             var unused = CompletableFuture.completedFuture(null)
                     .thenCompose(begun -> probe.get())
@@ -154,7 +158,7 @@ final class CacheOutage {
                 LOG.info("Cache '{}' is in use again, and has applied the evictions that it missed", cache);
             }
         } else {
-            SystemPlatform.runLater(RECOVERY_PAUSE, this::recover);
+            timer.accept(RECOVERY_PAUSE, this::recover);
         }
     }
 
