@@ -68,7 +68,7 @@ final class WriteOrder {
                 return false;
             }
             generation = write.generation;
-            series = flying.isEmpty() ? ++places : series;
+            series = flying.isEmpty() ? nextPlace() : series;
             write.series = series;
             flying.add(write.call);
             return true;
@@ -134,7 +134,7 @@ final class WriteOrder {
             if (lane.flying.remove(call)) {
                 lane.generation = UNKNOWN;
             } else {
-                write.place = ++places;
+                write.place = nextPlace();
             }
             excessNanos = Math.max(0, lane.untilNanos - call.deadlineNanos());
             lane.untilNanos = call.deadlineNanos() + excessNanos;
@@ -166,6 +166,10 @@ final class WriteOrder {
             });
         }
         advance(write.key);
+    }
+
+    private synchronized long nextPlace() {
+        return ++places;
     }
 
     private void failIfWaiting(Write<?> write, Throwable failure) {
