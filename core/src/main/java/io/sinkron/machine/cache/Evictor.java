@@ -44,11 +44,14 @@ final class Evictor {
         if (line != null) {
             return line;
         }
+        Region<Line> region = capacity.regionOf(key);
         // A line that only comes to be evicted from main memory doesn't take the place of its cache's copies.
-        if (call.request instanceof CacheRequest.Evict && makeRoom(capacity.unnamed(), 1)) {
+        // But it must not open ahead of the key's parked writes, because new writes would find it and overtake them.
+        if (call.request instanceof CacheRequest.Evict
+                && !region.parked.hasWrite(key)
+                && makeRoom(capacity.unnamed(), 1)) {
             return add(key, capacity.unnamed());
         }
-        Region<Line> region = capacity.regionOf(key);
         if (!region.parked.isEmpty() || !makeRoom(region, 1)) {
             capacity.park(region, call);
             return null;

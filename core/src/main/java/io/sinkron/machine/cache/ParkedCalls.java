@@ -29,6 +29,10 @@ final class ParkedCalls extends PendingCall.Queue {
         writes.computeIfPresent(call.request.key(), (key, all) -> all.remove(call) && all.isEmpty() ? null : all);
     }
 
+    boolean hasWrite(Bytes key) {
+        return writes.containsKey(key);
+    }
+
     /** Removes and returns the oldest write of a key; null if there is none. */
     @Nullable
     PendingCall pollWrite(Bytes key) {

@@ -100,6 +100,40 @@ class CallOrderTest {
         writesOfOneKeyKeepTheirOrderInAnyBurst(seed);
     }
 
+    /** Each member takes a turn, because only one of them evicts from main memory. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    @Tag("slow")
+    void anEvictionFromMainMemoryLetsNoWriteOvertake(int member) {
+        cluster = new SimulatedNodes(3, SimulatedNodes.SEED);
+        random = new SplittableRandom(SimulatedNodes.SEED);
+        useOrderedLinks();
+        cluster.machines().forEach(each -> each.disk().slowSyncs(ofMillis(20).toNanos()));
+        Map<String, List<CompletableFuture<Long>>> versions = new TreeMap<>();
+        cluster.run(member, () -> {
+            CoherentCache<String, String> cache = cluster.node(member)
+                    .cache(CacheConfig.builder("c", Codec.utf8(), Codec.utf8())
+                            .maxEntries(20)
+                            .maxStoredBytes(50_000)
+                            .build());
+            List<CompletableFuture<Long>> open = new ArrayList<>();
+            cache.put("first", "");
+            for (int i = 0; i < 3_000; i++) {
+                String key = "k" + random.nextInt(150);
+                CompletableFuture<Long> put = cache.putAsync(key, "v".repeat(1_000), PutOptions.DEFAULT, PATIENT);
+                versions.computeIfAbsent(key, first -> new ArrayList<>()).add(put);
+                open.add(put);
+                while (open.size() >= 100) {
+                    cluster.machines().get(member).process().orElseThrow().sleep(ofMillis(5));
+                    open.removeIf(CompletableFuture::isDone);
+                }
+            }
+        });
+        versions.values()
+                .forEach(ofKey ->
+                        assertAscending(ofKey.stream().map(cluster::await).toList()));
+    }
+
     /** The member that stops is that of the client. */
     private void checkWrites(int largestBurst, int keys, boolean stopsMember) {
         Map<String, List<Write>> writes = new TreeMap<>();
