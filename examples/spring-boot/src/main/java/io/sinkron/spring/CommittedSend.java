@@ -69,7 +69,7 @@ final class CommittedSend {
     }
 
     /** Makes a send that hasn't begun wait for this as well. */
-    void follow(CompletableFuture<?> turn) {
+    synchronized void follow(CompletableFuture<?> turn) {
         if (!hasBegun) {
             step = CompletableFuture.allOf(step, turn);
         }
