@@ -52,7 +52,7 @@ final class CommittedSend {
     /** The sends that the step attempts; empty for a wait. */
     private List<CommittedSend> attempted = List.of();
 
-    private boolean hasBegun;
+    private volatile boolean hasBegun;
     private int mostAtOnce = MAX_BATCH;
 
     /** Creates a send that may begin when {@code turn} completes. */
