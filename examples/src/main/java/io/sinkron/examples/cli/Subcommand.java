@@ -13,13 +13,8 @@ abstract class Subcommand implements Callable<Integer> {
     @SuppressWarnings("NullAway.Init") // picocli sets it
     CommandSpec spec;
 
-    /** The top-level command, whose streams all others use. */
-    interface Root {
-        Streams streams();
-    }
-
     final Streams streams() {
-        return ((Root) spec.root().userObject()).streams();
+        return ((Cli.RootCommand) spec.root().userObject()).streams;
     }
 
     final PrintStream out() {
