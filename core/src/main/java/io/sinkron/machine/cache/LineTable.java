@@ -476,11 +476,7 @@ public final class LineTable {
 
     /** Visits all lines that aren't void, in any order. */
     void forEach(Consumer<Line> visitor) {
-        for (Line line : lines.values()) {
-            if (!isVoid(line)) {
-                visitor.accept(line);
-            }
-        }
+        lines.values().stream().filter(line -> !isVoid(line)).forEach(visitor);
     }
 
     void drainTouches(Consumer<Line> touched) {

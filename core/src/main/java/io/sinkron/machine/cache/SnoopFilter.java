@@ -220,12 +220,7 @@ class SnoopFilter {
             }
 
             boolean areAllIn(View view) {
-                for (NodeId node : nodes) {
-                    if (view.member(node).isEmpty()) {
-                        return false;
-                    }
-                }
-                return true;
+                return nodes.stream().allMatch(node -> view.member(node).isPresent());
             }
         }
     }
