@@ -43,6 +43,9 @@ final class Admission {
     /** By the numbers of their calls. */
     private final Map<Long, Reservation> reservations = new HashMap<>();
 
+    /** The writes that have waited here and aren't performed yet, by key. An admitted one may wait for its line again. */
+    private final Map<Bytes, Delayed> delayed = new HashMap<>();
+
     private Set<String> keeping = Set.of();
     private long budgetBytes;
     private boolean isSurveyWanted;
@@ -74,6 +77,8 @@ final class Admission {
         long stalledAt;
         Timers.@Nullable Timer<Runnable> timer;
     }
+
+    private record Delayed(Account account, Set<PendingCall> writes) {}
 
     /** Room for the value of an update whose change isn't chosen yet. */
     private record Reservation(Account account, long bytes) {}
@@ -121,12 +126,22 @@ final class Admission {
         return isSurveyWanted;
     }
 
-    /** Keeps a write that is about to be performed, if it must wait for room. */
+    /** Keeps a write that is about to be performed, if it must wait for room or behind an earlier write of its key. */
     boolean delays(PendingCall call) {
         release(call);
-        Account account = call.isAdmitted ? null : waitedFor(call);
-        if (account == null || (account.waiting.isEmpty() && hasRoom(account, bytes(account, call)))) {
+        CacheRequest request = call.request;
+        boolean isOrdered = request instanceof CacheRequest.Put
+                || request instanceof CacheRequest.Delete
+                || request instanceof CacheRequest.Update;
+        Delayed ahead = isOrdered && call.run == null ? delayed.get(request.key()) : null;
+        Account account = call.isAdmitted ? null : ahead != null ? ahead.account : waitedFor(call);
+        if (account == null || (ahead == null && account.waiting.isEmpty() && hasRoom(account, bytes(account, call)))) {
             return false;
+        }
+        if (isOrdered) {
+            delayed.computeIfAbsent(request.key(), first -> new Delayed(account, new LinkedHashSet<>(2)))
+                    .writes
+                    .add(call);
         }
         if (account.waiting.isEmpty()) {
             progressed(account);
@@ -164,8 +179,10 @@ final class Admission {
         }
     }
 
-    /** Ends a call's reservation, if it has one. */
+    /** Ends a call's reservation, and its place ahead of its key's later writes. */
     void release(PendingCall call) {
+        delayed.computeIfPresent(
+                call.request.key(), (key, all) -> all.writes.remove(call) && all.writes.isEmpty() ? null : all);
         Reservation kept = reservations.isEmpty() ? null : reservations.remove(call.id);
         if (kept != null) {
             kept.account().openBytes -= kept.bytes();

@@ -100,13 +100,18 @@ class CallOrderTest {
         writesOfOneKeyKeepTheirOrderInAnyBurst(seed);
     }
 
-    /** Each member takes a turn, because only one of them evicts from main memory. */
+    /** Only one member evicts from main memory. In the last case, a write loses its line while it waits for that. */
+    static Object[][] boundedWriters() {
+        long seed = SimulatedNodes.SEED;
+        return new Object[][] {{0, seed}, {1, seed}, {2, seed}, {0, 27010116540000L}};
+    }
+
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2})
+    @MethodSource("boundedWriters")
     @Tag("slow")
-    void anEvictionFromMainMemoryLetsNoWriteOvertake(int member) {
-        cluster = new SimulatedNodes(3, SimulatedNodes.SEED);
-        random = new SplittableRandom(SimulatedNodes.SEED);
+    void anEvictionFromMainMemoryLetsNoWriteOvertake(int member, long seed) {
+        cluster = new SimulatedNodes(3, seed);
+        random = new SplittableRandom(seed);
         useOrderedLinks();
         cluster.machines().forEach(each -> each.disk().slowSyncs(ofMillis(20).toNanos()));
         Map<String, List<CompletableFuture<Long>>> versions = new TreeMap<>();
