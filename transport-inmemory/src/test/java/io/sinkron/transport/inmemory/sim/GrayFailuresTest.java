@@ -195,9 +195,14 @@ class GrayFailuresTest {
         start();
         slow(2, 250);
         three.run(0, () -> cluster(0).transferLeadership("n3"));
+        // Its vote requests can arrive after the election timeout. Another member then leads first, and transfers
+        // again.
+        within(1, () -> status().leader().equals(Optional.of(id(2))));
+        long slowTerm = status().term();
         pass(15);
         work(0, 1);
-        assertEquals(before.term() + 2, status().term());
+        assertEquals(slowTerm + 1, status().term());
+        assertNotEquals(id(2), status().leader().orElseThrow());
     }
 
     @Test
