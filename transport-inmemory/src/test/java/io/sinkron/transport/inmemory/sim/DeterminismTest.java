@@ -83,7 +83,7 @@ class DeterminismTest {
     }
 
     private List<String> output(String name, Process process) throws Exception {
-        boolean ended = process.waitFor(3, TimeUnit.MINUTES);
+        boolean ended = process.waitFor(2L + SEEDS, TimeUnit.MINUTES);
         process.destroyForcibly();
         List<String> lines = Files.readAllLines(directory.resolve(name), StandardCharsets.UTF_8);
         assertTrue(ended && process.exitValue() == 0, () -> String.join("\n", lines));
