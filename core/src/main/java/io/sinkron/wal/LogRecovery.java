@@ -80,7 +80,16 @@ final class LogRecovery {
         snapshot.ifPresent(newest -> leftovers.addAll(SnapshotFiles.among(names).stream()
                 .filter(name -> name.compareTo(SnapshotFiles.name(newest.index())) < 0)
                 .toList()));
-        Replay replay = scan.replay();
+        return log(scan.replay(), snapshot, end, leftovers, snapshots.damage());
+    }
+
+    /** Joins the replayed records with the snapshot. The log must be reset if it doesn't continue that snapshot. */
+    static RecoveredLog log(
+            Replay replay,
+            Optional<StoredSnapshot> snapshot,
+            RecoveredLog.End end,
+            List<String> leftovers,
+            Optional<DamagedLogException> passedOver) {
         TermRuns terms = replay.state().terms();
         boolean isResetDue = snapshot.isPresent()
                 && snapshot.get().index() + 1 != terms.first()
@@ -95,7 +104,7 @@ final class LogRecovery {
                 end,
                 replay.provenTo(),
                 leftovers,
-                snapshots.damage());
+                passedOver);
     }
 
     /**

@@ -7,7 +7,6 @@ import io.sinkron.spi.StoredSnapshot;
 import io.sinkron.wal.LogInspector.LogReport;
 import io.sinkron.wal.LogRecovery.RecoveredLog;
 import io.sinkron.wal.LogScan.Replay;
-import io.sinkron.wal.LogState.TermRuns;
 import io.sinkron.wal.RecordFormat.RecordReader;
 import io.sinkron.wal.RecordFormat.RecordReader.SegmentView;
 import java.io.IOException;
@@ -320,7 +319,6 @@ public final class LogRepair {
         }
 
         private RecoveredLog log(Reading reading, Optional<StoredSnapshot> snapshot) {
-            Replay replay = reading.scan.replay();
             boolean isCut = reading.cutAt > 0;
             RecoveredLog.End end = new RecoveredLog.End(
                     reading.lastSegment,
@@ -329,21 +327,8 @@ public final class LogRepair {
                     reading.scan.chain(),
                     isCut ? reading.lastBytes : 0,
                     false);
-            TermRuns terms = replay.state().terms();
-            boolean isResetDue = snapshot.isPresent()
-                    && snapshot.get().index() + 1 != terms.first()
-                    && !terms.holds(snapshot.get().index(), snapshot.get().term());
-            return new RecoveredLog(
-                    replay.state(),
-                    replay.headers(),
-                    replay.memberships(),
-                    replay.newest(),
-                    snapshot,
-                    isResetDue,
-                    end,
-                    replay.provenTo(),
-                    SegmentFiles.temporary(names),
-                    Optional.empty());
+            return LogRecovery.log(
+                    reading.scan.replay(), snapshot, end, SegmentFiles.temporary(names), Optional.empty());
         }
 
         /** No record is usable, so the log begins anew behind the snapshot. */
