@@ -78,7 +78,8 @@ final class Admission {
         Timers.@Nullable Timer<Runnable> timer;
     }
 
-    private record Delayed(Account account, Set<PendingCall> writes) {}
+    /** The writes of one key, of which {@code last} is the furthest back in the account's queue. */
+    private record Delayed(Account account, Set<PendingCall> writes, PendingCall last) {}
 
     /** Room for the value of an update whose change isn't chosen yet. */
     private record Reservation(Account account, long bytes) {}
@@ -139,17 +140,29 @@ final class Admission {
             return false;
         }
         if (isOrdered) {
-            delayed.computeIfAbsent(request.key(), first -> new Delayed(account, new LinkedHashSet<>(2)))
-                    .writes
-                    .add(call);
+            Delayed all = delayed.getOrDefault(request.key(), new Delayed(account, new LinkedHashSet<>(2), call));
+            all.writes.add(call);
+            delayed.put(request.key(), all.account == account ? new Delayed(account, all.writes, call) : all);
         }
         if (account.waiting.isEmpty()) {
             progressed(account);
         }
-        account.waiting.add(call);
+        // A write that needs no room follows its predecessor directly, or a busy key would never leave the queue.
+        if (ahead != null
+                && needsNoRoom(account, call)
+                && (ahead.last.isAdmitted || ahead.last.queue == loads.waiting)) {
+            account.waiting.addAfter(ahead.last.isAdmitted ? null : ahead.last, call);
+        } else {
+            account.waiting.add(call);
+        }
         busy.add(account);
         isSurveyWanted = true;
         return true;
+    }
+
+    /** Whether a call is among the waiting loads only to keep its place. */
+    private boolean needsNoRoom(Account account, PendingCall call) {
+        return account == loads && waitedFor(call) != loads;
     }
 
     /** An update waits for its cache before its function runs, because the function must not run again for that. */
@@ -328,11 +341,11 @@ final class Admission {
     }
 
     private void admit(Account account, Consumer<PendingCall> admitted) {
-        boolean isStalled = context.now - account.stalledAt >= 0 || (account == loads && targetBytes == 0);
+        boolean isStalled = context.now - account.stalledAt >= 0;
         boolean hasProgressed = false;
         for (PendingCall call = account.waiting.first(); call != null; call = account.waiting.first()) {
             boolean fits = hasRoom(account, bytes(account, call));
-            if (!fits && !isStalled && context.now - call.halfTimeNanos < 0) {
+            if (!fits && !isStalled && !needsNoRoom(account, call) && context.now - call.halfTimeNanos < 0) {
                 break;
             }
             hasProgressed |= fits;

@@ -3,6 +3,7 @@ package io.sinkron.transport.inmemory.service;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
@@ -24,12 +25,14 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -137,6 +140,36 @@ class CallOrderTest {
         versions.values()
                 .forEach(ofKey ->
                         assertAscending(ofKey.stream().map(cluster::await).toList()));
+    }
+
+    @ParameterizedTest
+    @EnumSource(Memory.class)
+    @Tag("slow")
+    void writesWaitForTheLoadedValueOfTheirKeyButNotForLaterOnesOfOtherKeys(Memory memory) {
+        cluster = new SimulatedNodes(memory);
+        CoherentCache<String, String> cache = cluster.call(0, () -> cache(0));
+        cluster.run(0, () -> cache.put("k", "first"));
+        cluster.pass(ofSeconds(2));
+        cluster.machines().forEach(each -> each.disk().slowSyncs(ofMillis(20).toNanos()));
+        List<String> ended = new ArrayList<>();
+        List<CompletableFuture<?>> open = new ArrayList<>();
+        BiConsumer<String, CompletableFuture<?>> watch =
+                (name, call) -> open.add(call.handle((result, failure) -> ended.add(name)));
+        cluster.run(0, () -> {
+            for (int i = 0; i < 200; i++) {
+                String key = i == 60 ? "k" : "row" + i;
+                watch.accept(key, cache.putAsync(key, "v".repeat(10_000), PutOptions.DEFAULT.asLoaded(), PATIENT));
+                if (i % 50 == 49) {
+                    cluster.machines().get(0).process().orElseThrow().sleep(ofMillis(3));
+                }
+            }
+            assertFalse(ended.contains("k"), "the loaded value waits for room");
+            watch.accept("removal", cache.removeAsync("k", PATIENT));
+            watch.accept("put", cache.putAsync("k", "last", PutOptions.DEFAULT, PATIENT));
+        });
+        open.forEach(cluster::await);
+        assertEquals(Optional.of("last"), cluster.call(OTHER, () -> cache(OTHER).get("k")));
+        assertTrue(ended.indexOf("put") - ended.indexOf("k") < 40, ended::toString);
     }
 
     /** The member that stops is that of the client. */
