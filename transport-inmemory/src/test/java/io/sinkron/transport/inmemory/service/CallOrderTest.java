@@ -164,7 +164,7 @@ class CallOrderTest {
                 }
             }
             assertFalse(ended.contains("k"), "the loaded value waits for room");
-            watch.accept("removal", cache.removeAsync("k", PATIENT));
+            open.add(cache.removeAsync("k", PATIENT));
             watch.accept("put", cache.putAsync("k", "last", PutOptions.DEFAULT, PATIENT));
         });
         open.forEach(cluster::await);
