@@ -1,6 +1,7 @@
 package io.sinkron.runtime;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -170,5 +171,12 @@ class CallbacksTest {
             logger.detachAppender(log);
             logger.setLevel(before);
         }
+    }
+
+    @Test
+    void aPoolOfTheNodeIsNotTheApplicationsExecutor() {
+        SystemPlatform platform = new SystemPlatform("test");
+        assertFalse(new Callbacks(platform, "test", platform.pool("own", 1, 1)).hasExecutorOfApplication());
+        assertTrue(new Callbacks(platform, "test", Runnable::run).hasExecutorOfApplication());
     }
 }

@@ -1,12 +1,17 @@
 package io.sinkron.runtime;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Finding;
+import io.sinkron.FindingCode;
 import io.sinkron.Refusal;
 import io.sinkron.ServiceKind;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -37,5 +42,14 @@ class FailingCallsTest {
     @ValueSource(longs = {-1_000, 0, 1_000})
     void occasionalFailuresAreNotReported(long originSeconds) {
         assertEquals(List.of(), findingsAfterRefusals(originSeconds, 3));
+    }
+
+    @Test
+    void onlyAFindingThatAffectsTheServiceExplainsItsFailures() {
+        Finding takeover = FindingCode.TAKEOVER_DELAYED.finding("late").withServices(Set.of(ServiceKind.CACHES));
+        assertTrue(FailingCalls.isExplainedBy(takeover, ServiceKind.CACHES));
+        assertFalse(FailingCalls.isExplainedBy(takeover, ServiceKind.QUEUES));
+        assertFalse(FailingCalls.isExplainedBy(FindingCode.RELEASES_DIFFER.finding("two"), ServiceKind.QUEUES));
+        assertTrue(FailingCalls.isExplainedBy(FindingCode.DISK_HANGS.finding("n1", "hangs"), ServiceKind.LOCKS));
     }
 }

@@ -263,4 +263,26 @@ class RevocableFutureTest {
         assertFalse(future.isCancelled());
         assertEquals(0, revoked.get());
     }
+
+    @Test
+    void aThreadThatWaitsUninterruptiblyCompletesTheFutureBesideABusyExecutor() {
+        RevocableFuture<String> future = future(neverRun -> {});
+        assertFalse(future.awaitUninterruptibly(0));
+        call.complete("result");
+        assertTrue(future.awaitUninterruptibly(0));
+        assertTrue(future.isDone());
+        assertEquals("result", future.join());
+    }
+
+    @Test
+    void aNamedExecutorCompletesTheFutureInsteadOfTheApplications() {
+        List<Runnable> tasks = new ArrayList<>();
+        RevocableFuture<String> future = future(neverRun -> {});
+        future.settleOn(tasks::add);
+        call.complete("result");
+        assertEquals(1, tasks.size());
+        assertFalse(future.isDone());
+        tasks.get(0).run();
+        assertTrue(future.isDone());
+    }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.Finding;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.Member;
 import io.sinkron.common.Command;
@@ -179,6 +180,18 @@ class HealthTest {
         health.writing(1, now);
         run(6);
         assertTrue(asksForItsLease());
+    }
+
+    @Test
+    void aDisksFindingSaysHowLongItsWriteHasTaken() {
+        pulse(N2, 7_000);
+        pulse(N3, 4_999);
+        run(1);
+        assertEquals(
+                List.of(
+                        "the disk of member n2 hangs: a write has taken 7 s",
+                        "the disk of member n3 is slow: a write has taken 4999 ms"),
+                health.findings().stream().map(Finding::message).toList());
     }
 
     @Test

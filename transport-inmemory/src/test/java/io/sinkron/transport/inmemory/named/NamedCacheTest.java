@@ -384,4 +384,18 @@ class NamedCacheTest {
         caches.get(0).put("k", 6L);
         assertEquals(6L, cache.get("k", key -> -1L));
     }
+
+    @Test
+    void aReplacementRefusesASecondVersionInItsOptions() {
+        CoherentCache<String, String> cache =
+                three.open(CacheConfig.builder(three.freshName()).build()).get(0);
+        long version = cache.put("k", "old");
+        PutOptions other = PutOptions.DEFAULT.ifVersion(version + 1);
+        CompletionException refused = assertThrows(
+                CompletionException.class,
+                () -> cache.replaceIfVersionAsync("k", version, "new", other, CallOptions.DEFAULT)
+                        .join());
+        assertInstanceOf(BadRequestException.class, refused.getCause());
+        assertEquals(Optional.of("old"), cache.get("k"));
+    }
 }

@@ -194,6 +194,10 @@ class FindingPromisesTest {
         }
         assertTrue(wasWarned);
         awaitExactly(1, FindingCode.STATE_FULL, FindingCode.STATE_FILLING);
+        String sizes = ", " + (cluster(1).status().state().bytes() >> 20) + " MiB of 1 MiB; it holds messages ";
+        for (Finding finding : cluster(1).findings()) {
+            assertTrue(finding.message().contains(sizes), finding::message);
+        }
         assertTrue(cluster(1).isReady(), "consumers must still reach the node");
         assertTrue(
                 cluster(1).findings().stream()
