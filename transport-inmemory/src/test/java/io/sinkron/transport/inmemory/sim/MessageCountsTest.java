@@ -13,15 +13,17 @@ import io.sinkron.spi.Message;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Code;
 import io.sinkron.transport.inmemory.sim.world.WorldObserver;
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** How many messages three members send for each common call. A number that grows makes that call slower. */
 class MessageCountsTest {
     private static final Duration WAIT = Duration.ofSeconds(5);
-    private static final int REPEATS = 101;
+    private static final int REPEATS = 501;
 
     private int sent;
     private final SimulatedNodes three = new SimulatedNodes(new WorldObserver() {
@@ -38,18 +40,21 @@ class MessageCountsTest {
         three.close();
     }
 
-    /** The median leaves out heartbeats, leases and what only the first call needs. */
+    /**
+     * Returns the most frequent count, which leaves out heartbeats, leases and what only the first call needs. The median
+     * would depend on the seed, because such messages fall into nearly half of the calls.
+     */
     private int messages(int node, Code call) {
-        int[] counts = new int[REPEATS];
+        Map<Integer, Integer> frequencies = new TreeMap<>();
         three.run(node, () -> {
             for (int i = 0; i < REPEATS; i++) {
                 int before = sent;
                 call.run();
-                counts[i] = sent - before;
+                frequencies.merge(sent - before, 1, Integer::sum);
             }
         });
-        Arrays.sort(counts);
-        return counts[REPEATS / 2];
+        return Collections.max(frequencies.entrySet(), Map.Entry.comparingByValue())
+                .getKey();
     }
 
     private int lockPair(int node) {
