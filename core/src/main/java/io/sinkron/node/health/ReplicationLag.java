@@ -67,6 +67,11 @@ final class ReplicationLag {
         return missing.isEmpty() ? 0 : lastHeardNanos - missing.getFirst().nanos;
     }
 
+    /** Whether this member is far behind for any reason, or still counts as lagging. */
+    boolean isFarBehind() {
+        return isLagging || lagNanos() >= FAR_NANOS;
+    }
+
     /** Whether this member has fallen far behind while its disk was slow, and doesn't keep up yet. */
     boolean isLagging() {
         return isLagging;
