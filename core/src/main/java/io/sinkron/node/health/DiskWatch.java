@@ -18,7 +18,7 @@ final class DiskWatch {
     /** So do {@link #SLOW_WRITES} in a row that take this long. */
     private static final long SLOW_MILLIS = 500;
 
-    /** The lower limit for a member that is far behind, whose disk is evidently too slow for the load. */
+    /** The lower limit for a member that is far behind, because such a disk may be too slow for the load. */
     private static final long BEHIND_MILLIS = 100;
 
     private static final int SLOW_WRITES = 3;

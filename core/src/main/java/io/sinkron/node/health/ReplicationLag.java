@@ -55,7 +55,7 @@ final class ReplicationLag {
         }
         if (lagNanos() >= NEAR_NANOS) {
             lastBehindNanos = now;
-            isLagging |= isDiskSlow && lagNanos() >= FAR_NANOS;
+            isLagging |= isDiskSlow && isFarBehind();
         } else if (!isDiskSlow || !hasCaughtUp || now - lastBehindNanos >= KEEP_UP_NANOS) {
             isLagging = false;
             hasCaughtUp |= missing.size() < samples;
@@ -67,9 +67,9 @@ final class ReplicationLag {
         return missing.isEmpty() ? 0 : lastHeardNanos - missing.getFirst().nanos;
     }
 
-    /** Whether this member is far behind for any reason, or still counts as lagging. */
+    /** Whether this member is far behind at present, for any reason. */
     boolean isFarBehind() {
-        return isLagging || lagNanos() >= FAR_NANOS;
+        return lagNanos() >= FAR_NANOS;
     }
 
     /** Whether this member has fallen far behind while its disk was slow, and doesn't keep up yet. */

@@ -93,8 +93,11 @@ class LaggingMemberTest {
         assertFalse(cluster(slow).isReady());
         assertTrue(cluster(leader).findings().stream().anyMatch(FindingCode.DISK_SLOW::matches));
 
-        three.pass(Duration.ofSeconds(90));
-        three.until(() -> cluster(slow).isReady() && cluster(slow).findings().isEmpty());
+        three.until(() ->
+                cluster(slow).status().commitIndex() == cluster(leader).status().commitIndex());
+        three.pass(Duration.ofSeconds(6));
+        assertTrue(cluster(slow).isReady());
+        assertFalse(cluster(slow).findings().stream().anyMatch(FindingCode.DISK_SLOW::matches));
     }
 
     @Test
