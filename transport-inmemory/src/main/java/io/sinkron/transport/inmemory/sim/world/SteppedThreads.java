@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool.ManagedBlocker;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 
 /**
  * The threads of simulated applications. They are real threads, but one thread has the turn, and only that one runs. An
@@ -29,11 +30,15 @@ public final class SteppedThreads implements AutoCloseable {
     private static final long CHECK_NANOS = 500_000;
     private static final long MOST_BLOCKED_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long MOST_RUNNING_NANOS = TimeUnit.SECONDS.toNanos(60);
+    /** A longer gap between two checks is a pause of the JVM, which doesn't count against the watched thread. */
+    private static final long MOST_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
     private static final long END_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     /** The waits after the end of a run until a thread that catches everything is abandoned. */
     private static final int MOST_WAITS_AFTER_END = 100;
 
     private final Scheduler scheduler;
+    private final LongSupplier realClock;
     private final Set<SteppedThread> alive = new LinkedHashSet<>();
     /** Threads that wait for a future that isn't the library's. */
     private final List<SteppedThread> waitingOutside = new ArrayList<>();
@@ -46,8 +51,9 @@ public final class SteppedThreads implements AutoCloseable {
     private long created;
     private volatile boolean isClosed;
 
-    SteppedThreads(Scheduler scheduler) {
+    SteppedThreads(Scheduler scheduler, LongSupplier realClock) {
         this.scheduler = scheduler;
+        this.realClock = realClock;
     }
 
     /** Ends a thread when the run is over. */
@@ -145,7 +151,8 @@ public final class SteppedThreads implements AutoCloseable {
     private void watch() {
         Thread watched = null;
         long events = 0;
-        long since = 0;
+        long checkedAt = 0;
+        long stalledNanos = 0;
         while (true) {
             if (turn == main) {
                 throwFailure();
@@ -160,16 +167,19 @@ public final class SteppedThreads implements AutoCloseable {
             if (running == main) {
                 continue;
             }
+            long now = realClock.getAsLong();
             if (isWaitingForFuture(running)) {
                 waitingOutside.add((SteppedThread) running);
                 turn = main;
             } else if (running != watched || scheduler.executed() != events) {
                 watched = running;
                 events = scheduler.executed();
-                since = System.nanoTime();
+                stalledNanos = 0;
             } else {
-                checkProgress(running, System.nanoTime() - since);
+                stalledNanos += Math.min(now - checkedAt, MOST_GAP_NANOS);
+                checkProgress(running, stalledNanos);
             }
+            checkedAt = now;
         }
     }
 

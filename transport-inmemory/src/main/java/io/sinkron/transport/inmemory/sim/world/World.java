@@ -27,7 +27,7 @@ public record World(
             SimulatedStore store,
             Recorder recorder,
             List<WorldObserver> observers) {
-        this(scheduler, network, store, recorder, observers, new SteppedThreads(scheduler));
+        this(scheduler, network, store, recorder, observers, new SteppedThreads(scheduler, System::nanoTime));
     }
 
     /** Takes an immutable copy of the list. */
