@@ -63,53 +63,25 @@ public record NodeLimits(
 
     /** Returns these limits with another maximum length of commands. */
     public NodeLimits withMaxCommandBytes(int bytes) {
-        return new NodeLimits(
-                openCalls,
-                answerWindow,
-                resendNanos,
-                batchCommands,
-                bytes,
-                snapshotAfterBytes,
-                maxLogBytes,
-                stateBudgetBytes);
+        return withSizes(bytes, snapshotAfterBytes, maxLogBytes, stateBudgetBytes);
     }
 
     /** Returns these limits with another {@code snapshotAfterBytes}. */
     public NodeLimits withSnapshotAfterBytes(long bytes) {
-        return new NodeLimits(
-                openCalls,
-                answerWindow,
-                resendNanos,
-                batchCommands,
-                maxCommandBytes,
-                bytes,
-                maxLogBytes,
-                stateBudgetBytes);
+        return withSizes(maxCommandBytes, bytes, maxLogBytes, stateBudgetBytes);
     }
 
     /** Returns these limits with another {@code maxLogBytes}. */
     public NodeLimits withMaxLogBytes(long bytes) {
-        return new NodeLimits(
-                openCalls,
-                answerWindow,
-                resendNanos,
-                batchCommands,
-                maxCommandBytes,
-                snapshotAfterBytes,
-                bytes,
-                stateBudgetBytes);
+        return withSizes(maxCommandBytes, snapshotAfterBytes, bytes, stateBudgetBytes);
     }
 
     /** Returns these limits with another budget for the replicated state. */
     public NodeLimits withStateBudgetBytes(long bytes) {
-        return new NodeLimits(
-                openCalls,
-                answerWindow,
-                resendNanos,
-                batchCommands,
-                maxCommandBytes,
-                snapshotAfterBytes,
-                maxLogBytes,
-                bytes);
+        return withSizes(maxCommandBytes, snapshotAfterBytes, maxLogBytes, bytes);
+    }
+
+    private NodeLimits withSizes(int command, long snapshotAfter, long log, long budget) {
+        return new NodeLimits(openCalls, answerWindow, resendNanos, batchCommands, command, snapshotAfter, log, budget);
     }
 }
