@@ -180,6 +180,24 @@ class GrayFailuresTest {
     }
 
     @Test
+    void aSlowLeaderStepsDownEvenIfItHasJustBeenElectedAgain() {
+        start();
+        IntStream.range(0, 3).forEach(three::isolate);
+        // With the longest log, and no link between the others, only the first member can win.
+        var unused = three.begin(0, () -> queue(0, 0).send("one"));
+        pass(2);
+        three.heal();
+        three.network().cut(id(1), id(2), true);
+        three.until(() -> status().term() > before.term() && status().leader().equals(Optional.of(id(0))));
+        three.heal();
+        three.pass(Duration.ofMillis(500));
+        three.host(0).rate(1);
+        slow(0, 250);
+        var unusedToo = three.begin(0, () -> queue(0, 0).send("m".repeat(700_000)));
+        within(6, () -> status().term() > before.term() + 1);
+    }
+
+    @Test
     @Tag("slow")
     void aLeaderThatLosesPacketsIsReplaced() {
         start();
