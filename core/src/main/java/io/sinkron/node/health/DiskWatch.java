@@ -18,9 +18,6 @@ final class DiskWatch {
     /** So do {@link #SLOW_WRITES} in a row that take this long. */
     private static final long SLOW_MILLIS = 500;
 
-    /** The lower limit for a member that is far behind, because such a disk may be too slow for the load. */
-    private static final long BEHIND_MILLIS = 100;
-
     private static final int SLOW_WRITES = 3;
 
     /** How long a disk with a bad rating may be idle before it gets a write to be rated by. */
@@ -46,12 +43,11 @@ final class DiskWatch {
         written = sequence;
     }
 
-    void persisted(long sequence, boolean isFarBehind, long now) {
+    void persisted(long sequence, long now) {
         if (sequence > durable) {
             durable = sequence;
             lastMillis = (now - sinceNanos) / 1_000_000;
-            long limit = isFarBehind ? BEHIND_MILLIS : SLOW_MILLIS;
-            slowWrites = lastMillis < limit ? 0 : Math.min(SLOW_WRITES, slowWrites + 1);
+            slowWrites = lastMillis < SLOW_MILLIS ? 0 : Math.min(SLOW_WRITES, slowWrites + 1);
             sinceNanos = now;
         }
     }

@@ -55,7 +55,7 @@ final class ReplicationLag {
         }
         if (lagNanos() >= NEAR_NANOS) {
             lastBehindNanos = now;
-            isLagging |= isDiskSlow && isFarBehind();
+            isLagging |= isDiskSlow && lagNanos() >= FAR_NANOS;
         } else if (!isDiskSlow || !hasCaughtUp || now - lastBehindNanos >= KEEP_UP_NANOS) {
             isLagging = false;
             hasCaughtUp |= missing.size() < samples;
@@ -65,11 +65,6 @@ final class ReplicationLag {
     /** Returns the lag at the leader's last message. */
     private long lagNanos() {
         return missing.isEmpty() ? 0 : lastHeardNanos - missing.getFirst().nanos;
-    }
-
-    /** Whether this member is far behind at present, for any reason. */
-    boolean isFarBehind() {
-        return lagNanos() >= FAR_NANOS;
     }
 
     /** Whether this member has fallen far behind while its disk was slow, and doesn't keep up yet. */

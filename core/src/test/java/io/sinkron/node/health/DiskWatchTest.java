@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Test;
 class DiskWatchTest {
     private long now = -1_000_000_000L;
     private long sequence;
-    private boolean isFarBehind;
     private final DiskWatch disk = new DiskWatch(now);
 
     private void pass(long millis) {
@@ -22,7 +21,7 @@ class DiskWatchTest {
     private long write(long millis) {
         disk.writing(++sequence, now);
         pass(millis);
-        disk.persisted(sequence, isFarBehind, now);
+        disk.persisted(sequence, now);
         return disk.slowMillis(now);
     }
 
@@ -41,14 +40,6 @@ class DiskWatchTest {
     }
 
     @Test
-    void shorterWritesCountWhileTheMemberIsFarBehind() {
-        isFarBehind = true;
-        assertEquals(List.of(0L, 0L, 0L, 100L), List.of(write(99), write(100), write(100), write(100)));
-        isFarBehind = false;
-        assertEquals(0, write(100));
-    }
-
-    @Test
     void aBacklogNeitherHidesAHangNorCountsAsOne() {
         disk.writing(1, now);
         pass(3_000);
@@ -56,16 +47,16 @@ class DiskWatchTest {
         pass(2_000);
         assertEquals(5_000, disk.slowMillis(now));
         assertFalse(disk.needsWrite(now));
-        disk.persisted(1, false, now);
+        disk.persisted(1, now);
         pass(1);
-        disk.persisted(2, false, now);
+        disk.persisted(2, now);
         assertEquals(0, disk.slowMillis(now));
     }
 
     @Test
     void aBadRatingStaysAndAsksForAWriteAfterTwoSeconds() {
         assertEquals(5_000, write(5_000));
-        disk.persisted(sequence, false, now);
+        disk.persisted(sequence, now);
         pass(1_999);
         assertFalse(disk.needsWrite(now));
         pass(1);

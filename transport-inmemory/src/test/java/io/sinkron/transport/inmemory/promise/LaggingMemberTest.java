@@ -11,10 +11,8 @@ import io.sinkron.lock.LockHandle;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -79,25 +77,6 @@ class LaggingMemberTest {
         three.until(cluster(slow)::isReady);
         three.run(slow, () -> three.node(slow).locks().lock("back", WAIT).close());
         assertTrue(held.isValid());
-    }
-
-    @Test
-    @Tag("slow")
-    void aModeratelySlowDiskCountsOnlyWhileItsMemberIsFarBehind() {
-        three.machine(slow).disk().slowSyncs(Duration.ofMillis(430).toNanos());
-        lockRepeatedly(4, 5);
-        assertEquals(List.of(), cluster(slow).findings());
-
-        lockRepeatedly(100, 22);
-        sendToQueuesOfAllOwners(leader);
-        assertFalse(cluster(slow).isReady());
-        assertTrue(cluster(leader).findings().stream().anyMatch(FindingCode.DISK_SLOW::matches));
-
-        three.until(() ->
-                cluster(slow).status().commitIndex() == cluster(leader).status().commitIndex());
-        three.pass(Duration.ofSeconds(6));
-        assertTrue(cluster(slow).isReady());
-        assertFalse(cluster(slow).findings().stream().anyMatch(FindingCode.DISK_SLOW::matches));
     }
 
     @Test
