@@ -80,6 +80,19 @@ class LaggingMemberTest {
     }
 
     @Test
+    void theCommandsThatItRepeatsDoNotAddToItsLag() {
+        three.run(slow, () -> three.node(slow).locks().lock("first", WAIT).close());
+        lockRepeatedly(100, 1);
+        long before = cluster(leader).status().commitIndex();
+        Duration started = three.now();
+
+        three.run(slow, () -> three.node(slow).locks().lock("second", WAIT));
+
+        assertTrue(three.now().minus(started).toSeconds() >= 3, "it had no reason to repeat the acquire");
+        assertEquals(1, cluster(leader).status().commitIndex() - before);
+    }
+
+    @Test
     void itReturnsSoonAfterItsDiskHasRecovered() {
         lockRepeatedly(32, 25);
         assertFalse(cluster(slow).isReady());
