@@ -1,21 +1,28 @@
 package io.sinkron.node.log;
 
 import io.sinkron.machine.raft.RaftMessage.AppendEntries;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Repeats an append that has overtaken its predecessor, once the predecessor arrives. Otherwise the follower would
- * reject all entries in flight, and on a saturated link their retransmission would double its lag. Raft sees only a
- * duplicated message. Pure.
+ * Repeats appends that have overtaken their predecessors, once the gap is closed. Otherwise the follower would
+ * reject all entries in flight, and on a saturated link their retransmission would double its lag. Raft sees only
+ * duplicated messages. Pure.
  */
 @NullMarked
 public final class AppendOrder {
-    private @Nullable AppendEntries early;
+    /** Beyond this number, the farthest append is dropped, and the leader sends it again. */
+    private static final int MAX_APPENDS = 64;
+
+    /** By their previous index. They don't overlap, so the leader's window limits their size. */
+    private final NavigableMap<Long, AppendEntries> early = new TreeMap<>();
 
     /**
-     * Notes an append that Raft has received, and returns the one to deliver again after it.
+     * Notes an append that Raft has received, and returns the one to deliver again after it. Call this method for the
+     * returned append as well.
+     *
      *
      * @param lastIndex the end of the follower's log
      */
@@ -23,10 +30,22 @@ public final class AppendOrder {
         if (append.entries().isEmpty()) {
             return Optional.empty();
         }
-        AppendEntries kept = early;
-        early = append.prevIndex() > lastIndex ? append : null;
+
         // The same term implies the same sender.
-        boolean isNext = kept != null && kept.term() == append.term() && kept.prevIndex() == lastIndex;
-        return Optional.ofNullable(isNext ? kept : null);
+        early.values()
+                .removeIf(
+                        kept -> kept.term() != append.term() || kept.prevIndex() < lastIndex || overlap(kept, append));
+        if (append.prevIndex() > lastIndex) {
+            early.put(append.prevIndex(), append);
+        }
+        if (early.size() > MAX_APPENDS) {
+            early.pollLastEntry();
+        }
+        return Optional.ofNullable(early.remove(lastIndex));
+    }
+
+    private static boolean overlap(AppendEntries one, AppendEntries other) {
+        long distance = other.prevIndex() - one.prevIndex();
+        return distance < one.entries().size() && -distance < other.entries().size();
     }
 }
