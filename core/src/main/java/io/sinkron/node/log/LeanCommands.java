@@ -1,7 +1,9 @@
 package io.sinkron.node.log;
 
+import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
+import io.sinkron.Refusal;
 import io.sinkron.common.Command;
 import io.sinkron.common.Command.CommandBody;
 import io.sinkron.common.Command.CommandId;
@@ -54,9 +56,13 @@ public final class LeanCommands {
         return proposed;
     }
 
-    /** Whether this node has applied the command, and still has its answer. */
+    /**
+     * Whether this node has applied the command, and still has its answer. An acquire that was cancelled before it
+     * arrived has an answer too, but its origin gets that answer only when the acquire is applied.
+     */
     boolean isApplied(CommandId command) {
-        return applier.state().answers().answer(command).isPresent();
+        Optional<Answer> answer = applier.state().answers().answer(command);
+        return answer.isPresent() && !(answer.get() instanceof Refusal.Cancelled);
     }
 
     /** Sets the command of the entry that is applied next. */
