@@ -23,14 +23,12 @@ public final class AppendOrder {
      * Notes an append that Raft has received, and returns the one to deliver again after it. Call this method for the
      * returned append as well.
      *
-     *
      * @param lastIndex the end of the follower's log
      */
     public Optional<AppendEntries> received(AppendEntries append, long lastIndex) {
         if (append.entries().isEmpty()) {
             return Optional.empty();
         }
-
         // The same term implies the same sender.
         early.values()
                 .removeIf(
