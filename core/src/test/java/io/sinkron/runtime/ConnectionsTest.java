@@ -8,6 +8,7 @@ import io.sinkron.NodeId;
 import io.sinkron.cluster.ConnectedClient;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.machine.cache.LineTable;
+import io.sinkron.machine.client.BytesFlow;
 import io.sinkron.machine.client.ClientMessage;
 import io.sinkron.node.Input;
 import io.sinkron.node.Machine;
@@ -145,5 +146,14 @@ class ConnectionsTest {
         connections.perform(new NodeEffect.Tell(7, ping));
         assertEquals(List.of(new Input.Connected(7, "there", 1), new Input.Disconnected(7, "reset")), inputs);
         assertEquals(List.of(ping, ping, "flush"), end.done);
+    }
+
+    @Test
+    void theMachineHearsOfAMessageThatIsStillArriving() {
+        End slow = new End();
+        connections.opened(slow);
+        connections.progressed(slow);
+        mailbox.deliver(machine, 10);
+        assertEquals(new Input.Arrived(1, new BytesFlow(), 0), inputs.get(inputs.size() - 1));
     }
 }

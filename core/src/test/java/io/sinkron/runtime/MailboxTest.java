@@ -95,4 +95,26 @@ class MailboxTest {
         assertTrue(millis[0] < 2 * Mailbox.CROWD, millis[0] + " calls in one turn");
         assertTrue(mailbox.hasInputs());
     }
+
+    @Test
+    void aDeferredInputWakesTheReader() throws InterruptedException {
+        Mailbox mailbox = new Mailbox(Integer.MAX_VALUE, System::nanoTime);
+        for (int i = 0; i < Mailbox.CROWD; i++) {
+            mailbox.putDeferrable(NOTHING);
+            assertNotNull(mailbox.poll());
+        }
+        Thread reader = new Thread(() -> {
+            while (!mailbox.hasInputs()) {
+                mailbox.await(TimeUnit.MINUTES.toNanos(1));
+            }
+        });
+        mailbox.reader(reader);
+        reader.start();
+        while (reader.getState() != Thread.State.TIMED_WAITING) {
+            Thread.sleep(1);
+        }
+        mailbox.putDeferrable(NOTHING);
+        reader.join(15_000);
+        assertFalse(reader.isAlive());
+    }
 }

@@ -27,6 +27,7 @@ class StorageWriterTest {
     private int room = Integer.MAX_VALUE;
 
     private int tries = Integer.MAX_VALUE;
+    private int snapshotsWithoutRoom;
     private long stateRoom = Long.MAX_VALUE;
 
     private final LogStore store = new LogStore() {
@@ -59,6 +60,10 @@ class StorageWriterTest {
 
         @Override
         public void saveSnapshot(StoredSnapshot snapshot, long freeUpTo) throws IOException {
+            if (snapshotsWithoutRoom > 0) {
+                snapshotsWithoutRoom--;
+                throw new NoRoomException("full");
+            }
             step("snapshot");
         }
 
@@ -212,5 +217,15 @@ class StorageWriterTest {
         writer.stop();
         writer.run();
         assertEquals(List.of("append", "no room", "sync", "persisted 1"), done);
+    }
+
+    @Test
+    void aSnapshotWithoutRoomIsSavedLaterAndWritingContinues() {
+        snapshotsWithoutRoom = 1;
+        writer.submit(write(1, true));
+        writer.submit(write(2, false));
+        writer.submit(StorageWriter.STOP);
+        writer.run();
+        assertEquals(List.of("append", "sync", "snapshot", "persisted 1", "append", "sync", "persisted 2"), done);
     }
 }

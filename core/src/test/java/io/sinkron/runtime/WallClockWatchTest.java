@@ -30,4 +30,9 @@ class WallClockWatchTest {
         assertEquals("this node's wall clock is 3 days behind the cluster's time", messageAt(Duration.ofDays(-3)));
         assertEquals("", messageAt(Duration.ZERO));
     }
+
+    @Test
+    void aGapBelowTwoDaysIsGivenInMinutes() {
+        assertEquals("this node's wall clock is 2160 min ahead of the cluster's time", messageAt(Duration.ofHours(36)));
+    }
 }

@@ -22,4 +22,28 @@ class AdaptiveLimitTest {
         }
         assertEquals(expected, limit.calls(MILLISECONDS.toNanos(timeoutMillis), 10_000, true, now));
     }
+
+    /** The cluster answers 100 calls a second, and so 250 in half a default timeout. */
+    @ParameterizedTest
+    @CsvSource({"200, false", "300, true"})
+    void lateAnswersLimitOnlyABacklog(int open, boolean isLimited) {
+        AdaptiveLimit limit = new AdaptiveLimit(CallKind.SEND, 0);
+        long now = 0;
+        for (int call = 0; call < 1_000; call++) {
+            now += MILLISECONDS.toNanos(10);
+            long begun = now - MILLISECONDS.toNanos(500);
+            limit.served(begun, begun, now);
+        }
+        assertEquals(isLimited, limit.calls(MILLISECONDS.toNanos(5_000), open, false, now) < Integer.MAX_VALUE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10000, 16, false", "10001, 16, true", "10001, 15, false"})
+    void aBacklogIsShedAfterALongSilence(long silentMillis, int open, boolean isShed) {
+        AdaptiveLimit limit = new AdaptiveLimit(CallKind.SEND, 0);
+        long now = MILLISECONDS.toNanos(silentMillis);
+        long timeout = MILLISECONDS.toNanos(5_000);
+        limit.timedOut(timeout, now - timeout, open, false, now);
+        assertEquals(isShed, limit.isShedding(now));
+    }
 }

@@ -63,4 +63,14 @@ class ReplicationLagTest {
         follow(6, 1, 1);
         assertFalse(lag.isLagging());
     }
+
+    @Test
+    void aSilenceOfTwoSecondsIsAlreadyAGap() {
+        follow(9, 1, 0);
+        now += Duration.ofSeconds(2).toNanos() - TICK_NANOS;
+        follow(1, 1, 0);
+        assertFalse(lag.isLagging());
+        follow(1, 1, 0);
+        assertTrue(lag.isLagging());
+    }
 }
