@@ -68,6 +68,8 @@ class ClusterPromisesTest {
         three.run(caller, () -> cluster(caller).addLearner(name, ""));
         // The change can't end while the new voter hears nothing, and its caller doesn't live to repeat it.
         three.isolate(learner);
+        // A learner that has answered within an election timeout would still count as caught up.
+        three.pass(Duration.ofSeconds(2));
         three.run(caller, () -> three.node(caller).queue("q", Codec.utf8()).send("m"));
         CompletableFuture<?> lost = three.begin(leader, () -> cluster(leader).addVoter(name, ""));
         three.until(() -> !cluster(caller).status().group().isSettled());
