@@ -50,6 +50,21 @@ class ContactsTest {
     }
 
     @Test
+    void aMemberThatHasJustAppearedGetsTwoMoreSeconds() {
+        pulseOfN2(1, 1, N1, N3);
+        assertEquals(List.of(), foundAt(1));
+        assertEquals(List.of(), foundAt(5));
+        assertEquals(List.of("n3 can't reach n1"), foundAt(6));
+
+        pulseOfN2(1, 2, N1);
+        assertEquals(List.of(), foundAt(7));
+        pulseOfN2(1, 3, N1, N3);
+        assertEquals(List.of(), foundAt(8));
+        assertEquals(List.of(), foundAt(12));
+        assertEquals(List.of("n3 can't reach n1"), foundAt(13));
+    }
+
+    @Test
     void aLowerPulseCountsOnlyAfterARestart() {
         pulseOfN2(1, 9);
         pulseOfN2(1, 8);
