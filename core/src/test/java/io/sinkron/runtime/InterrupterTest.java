@@ -42,6 +42,14 @@ class InterrupterTest {
     }
 
     @Test
+    void aTaskThatInterruptsItselfSeesTheInterruptImmediately() {
+        Interrupter task = new Interrupter(platform);
+        task.interrupt();
+        assertTrue(Thread.interrupted());
+        assertTrue(task.end());
+    }
+
+    @Test
     void theApplicationsOwnInterruptIsNotCleared() {
         Thread.currentThread().interrupt();
         assertFalse(new Interrupter(platform).endAndClear());
