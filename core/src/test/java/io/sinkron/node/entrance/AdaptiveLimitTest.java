@@ -46,4 +46,20 @@ class AdaptiveLimitTest {
         limit.timedOut(timeout, now - timeout, open, false, now);
         assertEquals(isShed, limit.isShedding(now));
     }
+
+    /** The latency rises from 1 to 100 ms, and later a call with 200 ms times out. */
+    @ParameterizedTest
+    @CsvSource({"1, true", "60, false"})
+    void aLatencyThatHasBecomeUsualIsNoReasonToShed(int slowSeconds, boolean isShed) {
+        AdaptiveLimit limit = new AdaptiveLimit(CallKind.SEND, 0);
+        long now = 0;
+        for (int call = 0; call < 100 + 100 * slowSeconds; call++) {
+            now += MILLISECONDS.toNanos(10);
+            long begun = now - MILLISECONDS.toNanos(call < 100 ? 1 : 100);
+            limit.served(begun, begun, now);
+        }
+        long timeout = MILLISECONDS.toNanos(200);
+        limit.timedOut(timeout, now - timeout, 100, false, now);
+        assertEquals(isShed, limit.isShedding(now));
+    }
 }

@@ -252,6 +252,15 @@ class NamedCacheTest {
     }
 
     @Test
+    void aClosedCacheRefusesALoadingReadOfALocalValue() {
+        CoherentCache<String, Long> cache = numbers().get(0);
+        cache.put("k", 1L);
+        assertEquals(1L, cache.get("k", key -> 2L));
+        cache.close();
+        assertThrows(CacheClosedException.class, () -> cache.get("k", key -> 2L));
+    }
+
+    @Test
     void aRepeatedUpdateWithItsIdempotencyKeyHasOneEffect() {
         List<CoherentCache<String, Long>> caches = numbers();
         CallOptions options = CallOptions.DEFAULT.idempotent("once");
