@@ -100,6 +100,10 @@ final class RaftState {
                     "the data directory is inconsistent: its log ends in term " + log.lastTerm()
                             + ", beyond the recovered term " + term + ". Replace this member (see docs/operations.md)");
         }
+        // A crash may have interrupted a renumbering. The group would never accept the disk's old, lower identity.
+        if (identity > Server.FOUNDER && identity < start) {
+            renumbered(start);
+        }
     }
 
     /**
