@@ -101,7 +101,7 @@ final class RaftState {
                             + ", beyond the recovered term " + term + ". Replace this member (see docs/operations.md)");
         }
         // A crash may have interrupted a renumbering. The group would never accept the disk's old, lower identity.
-        if (identity > Server.FOUNDER && identity < start) {
+        if (identity > Server.FOUNDER && start - identity >= Raft.SKIPPED_STARTS) {
             renumbered(start);
         }
     }

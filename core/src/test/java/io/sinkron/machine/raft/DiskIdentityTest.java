@@ -44,6 +44,11 @@ class DiskIdentityTest {
     }
 
     @Test
+    void ordinaryRestartsDoNotGiveADiskTheIdentityOfTheLostOne() {
+        assertEquals(new Server(N1, 1_998), restart(2_000, 1_998, 2_000).server());
+    }
+
+    @Test
     void aMembersDiskKeepsItsIdentity() {
         assertEquals(new Server(N1, 2_000), restart(2_000, 2_000, 2_200).server());
     }
