@@ -2,6 +2,7 @@ package io.sinkron.redis;
 
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.SslVerifyMode;
+import io.lettuce.core.StaticCredentialsProvider;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -247,10 +248,11 @@ final class RedisAddress {
     }
 
     private RedisURI build(RedisURI.Builder builder, String name, String secret, Duration timeout) {
-        if (!secret.isEmpty() && name.isEmpty()) {
-            builder.withPassword(secret.toCharArray());
-        } else if (!secret.isEmpty()) {
-            builder.withAuthentication(name, secret.toCharArray());
+        if (!secret.isEmpty()) {
+            // With withPassword, Lettuce 7 logs in on the JVM's common pool. There the login waits for the
+            // application's tasks, and "Connection closed prematurely" can replace the reason for a refusal.
+            String username = name.isEmpty() ? null : name;
+            builder.withAuthentication(new StaticCredentialsProvider(username, secret.toCharArray()));
         }
         RedisURI uri = builder.withTimeout(timeout).build();
         parameter("clientName").filter(value -> !value.isEmpty()).ifPresent(uri::setClientName);

@@ -27,6 +27,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -197,6 +201,30 @@ class RedisStartTest {
         redis.kill();
         assertRefused("redis://127.0.0.1:" + redis.port(), "refused");
         assertFalse(hasTriedAgain());
+    }
+
+    /** In that pool, a login would wait for the application's tasks, and its refusal would race with the close. */
+    @Test
+    void aLoginDoesNotUseTheCommonPool() throws Exception {
+        redis.requirePassword("right");
+        int threads = ForkJoinPool.getCommonPoolParallelism();
+        CountDownLatch busy = new CountDownLatch(threads);
+        Semaphore finished = new Semaphore(0);
+        try {
+            for (int i = 0; i < threads; i++) {
+                ForkJoinPool.commonPool().execute(() -> {
+                    busy.countDown();
+                    finished.acquireUninterruptibly();
+                });
+            }
+            assertTrue(busy.await(30, TimeUnit.SECONDS));
+            for (String user : List.of("", "default")) {
+                assertServes("redis://" + user + ":right@localhost:" + redis.port());
+                assertRefused("redis://" + user + ":wrong@127.0.0.1:" + redis.port(), "WRONGPASS");
+            }
+        } finally {
+            finished.release(threads);
+        }
     }
 
     @Test
