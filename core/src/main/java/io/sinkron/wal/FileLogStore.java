@@ -121,7 +121,8 @@ public final class FileLogStore implements LogStore {
      * otherwise the next starts of both would have the same number, and the other nodes would take them for one
      * process. Call it before {@code recover}.
      *
-     * @param count how many, at least 0; ignored on a blank directory
+     * @param count how many, at least 0; ignored on a blank directory, and on a new member's that has stored a term but
+     *     no entry yet, where Raft would mistake the gap for that of {@link #outnumber}
      */
     public FileLogStore skippingStarts(int count) {
         if (count < 0) {
@@ -168,7 +169,8 @@ public final class FileLogStore implements LogStore {
             }
             state.ownedBy(owner);
         }
-        long incarnation = state.incarnation() == 0 ? firstIncarnation : state.incarnation() + 1 + skippedStarts;
+        int skipped = state.hardState().identity() > 0 && state.terms().next() == 1 ? 0 : skippedStarts;
+        long incarnation = state.incarnation() == 0 ? firstIncarnation : state.incarnation() + 1 + skipped;
         writer = new LogOpening(disk, files, options.writeBufferBytes()).open(log, incarnation, state.hardState());
         state.places().written();
         reader = new EntryReader(disk, state.places());

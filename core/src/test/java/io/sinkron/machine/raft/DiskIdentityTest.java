@@ -7,20 +7,43 @@ import io.sinkron.NodeId;
 import io.sinkron.cluster.Configuration;
 import io.sinkron.cluster.Server;
 import io.sinkron.spi.HardState;
+import io.sinkron.spi.LogBatch;
+import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
+import io.sinkron.wal.FileDisk;
+import io.sinkron.wal.FileLogOptions;
+import io.sinkron.wal.FileLogStore;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
+/** Restarts Raft on real files, with a store that skips start numbers as it does in production. */
 class DiskIdentityTest {
     private static final NodeId N1 = NodeId.of("n1");
-    private static final Optional<NodeId> VOTE = Optional.of(NodeId.of("n2"));
+    private static final NodeId N2 = NodeId.of("n2");
+    private static final Configuration FOUNDERS = listing(Server.FOUNDER);
+    private static final long FIRST_START = 15_000;
+    private static final long LOST_DISK = 20_000;
 
-    private static Raft restart(long listedIdentity, long ownIdentity, long incarnation) {
-        List<Server> voters = List.of(new Server(N1, listedIdentity), new Server(VOTE.orElseThrow(), 1));
-        Configuration group = new Configuration(
+    @TempDir
+    private Path directory;
+
+    /** After a skip, the second start has the number of the lost disk. */
+    private LogStore store() throws IOException {
+        return new FileLogStore(FileDisk.open(directory), FileLogOptions.ofSegmentBytes(1 << 20), FIRST_START)
+                .skippingStarts((int) (LOST_DISK - FIRST_START - 1));
+    }
+
+    private static Configuration listing(long identity) {
+        List<Server> voters = List.of(new Server(N1, identity), Server.founder(N2));
+        return new Configuration(
                 voters,
                 List.of(),
                 List.of(),
@@ -29,27 +52,83 @@ class DiskIdentityTest {
                 0,
                 Bytes.EMPTY,
                 Configuration.EMPTY.timeouts());
-        LogStore.Recovered disk =
-                new LogStore.Recovered(incarnation, new HardState(3, VOTE, ownIdentity), Optional.empty(), List.of());
-        return new Raft(RaftOptions.DEFAULT, N1, group, disk, new Random(1), 0);
     }
 
-    @Test
-    void aDiskThatTheGroupHasNotAcceptedTakesTheNumberOfItsNewStart() {
-        Raft raft = restart(2_000, 1_500, 2_200);
-        assertEquals(new Server(N1, 2_200), raft.server());
+    private static Optional<HardState> hardState(long identity) {
+        return Optional.of(new HardState(3, Optional.of(N2), identity));
+    }
+
+    private LogStore firstStart(long identity, LogEntry... entries) throws IOException {
+        LogStore store = store();
+        store.recover();
+        store.append(new LogBatch(hardState(identity), 0, List.of(entries)));
+        store.sync();
+        return store;
+    }
+
+    private Raft restart(Configuration group) throws IOException {
+        try (LogStore store = store()) {
+            return new Raft(RaftOptions.DEFAULT, N1, group, store.recover(), new Random(1), 0);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestartCompletesAnInterruptedRenumbering(boolean joins) throws IOException {
+        long number;
+        try (LogStore store = firstStart(FIRST_START)) {
+            number = store.outnumber(LOST_DISK + Raft.SKIPPED_STARTS);
+        }
+        Raft raft = restart(joins ? Configuration.EMPTY : FOUNDERS);
+        assertEquals(new Server(N1, number + 1), raft.server());
         assertEquals(
-                Optional.of(new HardState(3, VOTE, 2_200)),
+                hardState(number + 1),
                 raft.effects().write().orElseThrow().batch().hardState());
     }
 
     @Test
-    void ordinaryRestartsDoNotGiveADiskTheIdentityOfTheLostOne() {
-        assertEquals(new Server(N1, 1_998), restart(2_000, 1_998, 2_000).server());
+    void aJoiningDiskIsRenumberedAlthoughItHasStoredATerm() throws IOException {
+        firstStart(FIRST_START).close();
+        Raft raft = restart(Configuration.EMPTY);
+        raft.renumbered(30_000, 0);
+        assertEquals(new Server(N1, 30_000), raft.server());
     }
 
     @Test
-    void aMembersDiskKeepsItsIdentity() {
-        assertEquals(new Server(N1, 2_000), restart(2_000, 2_000, 2_200).server());
+    void ordinaryRestartsDoNotGiveADiskTheIdentityOfTheLostOne() throws IOException {
+        firstStart(FIRST_START).close();
+        Configuration group = listing(LOST_DISK);
+        for (int i = 0; i < 3; i++) {
+            assertEquals(new Server(N1, FIRST_START), restart(group).server());
+        }
+    }
+
+    /** An identity that ran ahead of the wall clock would be above that of the node's next disk. */
+    @Test
+    void aDiskThatIsCatchingUpSkipsStartsButKeepsItsIdentity() throws IOException {
+        firstStart(FIRST_START, new LogEntry(1, 1, 0, LogEntry.Kind.NOOP, Bytes.EMPTY))
+                .close();
+        try (LogStore store = store()) {
+            assertEquals(LOST_DISK, store.recover().incarnation());
+        }
+        assertEquals(new Server(N1, FIRST_START), restart(FOUNDERS).server());
+    }
+
+    @Test
+    void aMembersDiskKeepsItsIdentity() throws IOException {
+        try (LogStore store = firstStart(FIRST_START)) {
+            store.outnumber(LOST_DISK);
+        }
+        Configuration group = listing(FIRST_START);
+        assertEquals(new Server(N1, FIRST_START), restart(group).server());
+    }
+
+    @Test
+    void aFoundersDiskKeepsItsIdentityWithoutAnyEntry() throws IOException {
+        long identity = Server.founderIdentity(N1, FIRST_START);
+        firstStart(identity).close();
+        Raft raft = restart(Configuration.EMPTY);
+        raft.renumbered(30_000, 0);
+        assertEquals(new Server(N1, identity), raft.server());
     }
 }
