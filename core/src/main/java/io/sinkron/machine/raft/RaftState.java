@@ -101,7 +101,7 @@ final class RaftState {
                             + ", beyond the recovered term " + term + ". Replace this member (see docs/operations.md)");
         }
         // A crash may have interrupted a renumbering. The group would never accept the disk's old, lower identity.
-        if (hasOnlyTerm() && start - identity >= Raft.SKIPPED_STARTS) {
+        if (identity > Server.FOUNDER && log.lastIndex() == 0 && start - identity >= Raft.SKIPPED_STARTS) {
             renumbered(start);
         }
     }
@@ -288,15 +288,10 @@ final class RaftState {
         if (isBlank) {
             start = number;
             identity = number;
-        } else if (!isMembers && (hasOnlyTerm() || configuration().contains(self))) {
+        } else if (!isMembers && configuration().contains(self)) {
             identity = number;
             writeHardState();
         }
-    }
-
-    /** Whether this disk came after the founding and has no entry yet. Such a disk has never been a voter's. */
-    private boolean hasOnlyTerm() {
-        return identity > Server.FOUNDER && log.lastIndex() == 0;
     }
 
     /** Returns the identity of this node's empty disk when a group is founded with it. */

@@ -21,8 +21,6 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Restarts Raft on real files, with a store that skips start numbers as it does in production. */
 class DiskIdentityTest {
@@ -58,10 +56,10 @@ class DiskIdentityTest {
         return Optional.of(new HardState(3, Optional.of(N2), identity));
     }
 
-    private LogStore firstStart(long identity, LogEntry... entries) throws IOException {
+    private LogStore firstStart(LogEntry... entries) throws IOException {
         LogStore store = store();
         store.recover();
-        store.append(new LogBatch(hardState(identity), 0, List.of(entries)));
+        store.append(new LogBatch(hardState(FIRST_START), 0, List.of(entries)));
         store.sync();
         return store;
     }
@@ -72,14 +70,13 @@ class DiskIdentityTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aRestartCompletesAnInterruptedRenumbering(boolean joins) throws IOException {
+    @Test
+    void aRestartCompletesAnInterruptedRenumbering() throws IOException {
         long number;
-        try (LogStore store = firstStart(FIRST_START)) {
+        try (LogStore store = firstStart()) {
             number = store.outnumber(LOST_DISK + Raft.SKIPPED_STARTS);
         }
-        Raft raft = restart(joins ? Configuration.EMPTY : FOUNDERS);
+        Raft raft = restart(FOUNDERS);
         assertEquals(new Server(N1, number + 1), raft.server());
         assertEquals(
                 hardState(number + 1),
@@ -87,16 +84,8 @@ class DiskIdentityTest {
     }
 
     @Test
-    void aJoiningDiskIsRenumberedAlthoughItHasStoredATerm() throws IOException {
-        firstStart(FIRST_START).close();
-        Raft raft = restart(Configuration.EMPTY);
-        raft.renumbered(30_000, 0);
-        assertEquals(new Server(N1, 30_000), raft.server());
-    }
-
-    @Test
     void ordinaryRestartsDoNotGiveADiskTheIdentityOfTheLostOne() throws IOException {
-        firstStart(FIRST_START).close();
+        firstStart().close();
         Configuration group = listing(LOST_DISK);
         for (int i = 0; i < 3; i++) {
             assertEquals(new Server(N1, FIRST_START), restart(group).server());
@@ -106,8 +95,7 @@ class DiskIdentityTest {
     /** An identity that ran ahead of the wall clock would be above that of the node's next disk. */
     @Test
     void aDiskThatIsCatchingUpSkipsStartsButKeepsItsIdentity() throws IOException {
-        firstStart(FIRST_START, new LogEntry(1, 1, 0, LogEntry.Kind.NOOP, Bytes.EMPTY))
-                .close();
+        firstStart(new LogEntry(1, 1, 0, LogEntry.Kind.NOOP, Bytes.EMPTY)).close();
         try (LogStore store = store()) {
             assertEquals(LOST_DISK, store.recover().incarnation());
         }
@@ -116,19 +104,10 @@ class DiskIdentityTest {
 
     @Test
     void aMembersDiskKeepsItsIdentity() throws IOException {
-        try (LogStore store = firstStart(FIRST_START)) {
+        try (LogStore store = firstStart()) {
             store.outnumber(LOST_DISK);
         }
         Configuration group = listing(FIRST_START);
         assertEquals(new Server(N1, FIRST_START), restart(group).server());
-    }
-
-    @Test
-    void aFoundersDiskKeepsItsIdentityWithoutAnyEntry() throws IOException {
-        long identity = Server.founderIdentity(N1, FIRST_START);
-        firstStart(identity).close();
-        Raft raft = restart(Configuration.EMPTY);
-        raft.renumbered(30_000, 0);
-        assertEquals(new Server(N1, identity), raft.server());
     }
 }
