@@ -65,6 +65,28 @@ class FindingEachOtherTest {
     }
 
     @Test
+    void aMovedLearnerFindsAMovedLeaderThroughAnotherMember() throws Exception {
+        Map<String, String> all = addresses(4);
+        Map<String, String> moved = addresses(4);
+        Map<String, String> founders = only(all, FOUNDERS);
+        found(founders);
+        start("n4", founders, all.get("n4"));
+        running.get("n1").cluster().addLearner("n4", all.get("n4"));
+        ready("n4");
+        stop("n4", "n1");
+
+        Map<String, String> own = new TreeMap<>(founders);
+        own.put("n1", moved.get("n1"));
+        start("n1", own);
+        ready("n1");
+        await("the new address is in the log", () -> listed("n1").containsValue(moved.get("n1")));
+        running.get("n1").cluster().transferLeadership("n1");
+
+        start("n4", founders, moved.get("n4"));
+        ready("n4");
+    }
+
+    @Test
     void aFounderThatWasDownIsAcceptedByALeaderThatJoinedMeanwhile() throws Exception {
         Map<String, String> all = addresses(5);
         Map<String, String> founders = only(all, FOUNDERS);
