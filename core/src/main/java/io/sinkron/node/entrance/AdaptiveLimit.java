@@ -50,6 +50,10 @@ final class AdaptiveLimit {
 
     private long periodStartNanos;
     private long lastPeriodNanos = PERIOD_NANOS;
+
+    /** The length of the period before the last. A batch's answers are counted after the period that it took. */
+    private long earlierPeriodNanos;
+
     private int served;
     private double latencySumNanos;
 
@@ -124,6 +128,7 @@ final class AdaptiveLimit {
                 usualNanos = Math.min(latencyNanos, exceededNanos > 0 ? usualNanos : usualNanos / SLOW_DECAY + 1e6);
             }
             periodStartNanos = now;
+            earlierPeriodNanos = lastPeriodNanos;
             lastPeriodNanos = length;
             served = 0;
             latencySumNanos = 0;
@@ -150,8 +155,11 @@ final class AdaptiveLimit {
         if (isLate && (isBacklog || (hasWaiting && isOfAcquires))) {
             // On a saturated link the batches grow with the limit, until three of them take longer than the timeout.
             // A tighter bound would starve a slow disk, whose batches take equally long at any size.
-            double periodsInTime = (double) Math.max(timeoutNanos, HORIZON_NANOS) / (double) lastPeriodNanos;
-            return HEADROOM + (int) Math.min(busy, Math.max(1, periodsInTime) * peakServed);
+            double time = (double) Math.max(timeoutNanos, HORIZON_NANOS);
+            double rate = peakServed / (double) Math.max(lastPeriodNanos, earlierPeriodNanos);
+            // The largest batch overstates the rate, which is too risky once slow answers barely arrive in time.
+            rate = latencyNanos > 0.8 * time && peakFlightNanos > time / 2 ? Math.min(rate, peakPerNano) : rate;
+            return HEADROOM + (int) Math.min(busy, Math.max(peakServed, rate * time));
         }
         // Writes start slowly, because each causes several messages, behind which the members' leases would wait.
         return isOfWrites ? (int) (busy + FIRST_WRITES + (double) (now - createdNanos) / 1e6) : Integer.MAX_VALUE;

@@ -3,6 +3,7 @@ package io.sinkron.node.entrance;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -21,6 +22,34 @@ class AdaptiveLimitTest {
             }
         }
         assertEquals(expected, limit.calls(MILLISECONDS.toNanos(timeoutMillis), 10_000, true, now));
+    }
+
+    @Test
+    void aSmallQuickBatchDoesNotHideHowLongTheLargeOneTook() {
+        AdaptiveLimit limit = new AdaptiveLimit(CallKind.SEND, 0);
+        answer(limit, 100, 2_500, 2_500, 2_500);
+        answer(limit, 100, 5_000, 2_500, 2_500);
+        answer(limit, 1, 5_500, 2_500, 2_500);
+        assertEquals(204, limit.calls(MILLISECONDS.toNanos(5_000), 10_000, true, MILLISECONDS.toNanos(5_500)));
+    }
+
+    /** The cluster answers a batch of 32 calls each second, and then one larger batch. */
+    @ParameterizedTest
+    @CsvSource({"4500, 3000, 100, 164", "4500, 3000, 200, 204", "4000, 3000, 100, 304", "4500, 2500, 100, 304"})
+    void theRateBoundsTheCallsOnceSlowAnswersBarelyArriveInTime(
+            long latencyMillis, long flightMillis, int lastBatch, int expected) {
+        AdaptiveLimit limit = new AdaptiveLimit(CallKind.SEND, 0);
+        for (long second = 1; second <= 50; second++) {
+            answer(limit, second < 50 ? 32 : lastBatch, 1_000 * second, latencyMillis, flightMillis);
+        }
+        assertEquals(expected, limit.calls(MILLISECONDS.toNanos(5_000), 10_000, true, MILLISECONDS.toNanos(50_000)), 1);
+    }
+
+    private static void answer(AdaptiveLimit limit, int calls, long atMillis, long latencyMillis, long flightMillis) {
+        long now = MILLISECONDS.toNanos(atMillis);
+        for (int call = 0; call < calls; call++) {
+            limit.served(now - MILLISECONDS.toNanos(latencyMillis), now - MILLISECONDS.toNanos(flightMillis), now);
+        }
     }
 
     /** The cluster answers 100 calls a second, and so 250 in half a default timeout. */

@@ -71,6 +71,12 @@ class SurgeSimulationTest {
         check(26_123_116_350_061L);
     }
 
+    @Test
+    @Tag("slow")
+    void unevenBatchesDoNotLeaveManySendsUnknown() {
+        check(27_010_203_500_063L);
+    }
+
     private static void check(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         Work work = Work.values()[Math.floorMod(seed, Work.values().length)];
