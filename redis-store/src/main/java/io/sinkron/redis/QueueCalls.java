@@ -218,7 +218,7 @@ final class QueueCalls {
 
     private static void complete(CompletableFuture<List<?>> answer, Object reply) {
         if (reply instanceof byte[] problem) {
-            answer.completeExceptionally(StoreErrors.ofQueue(new String(problem, StandardCharsets.UTF_8)));
+            answer.completeExceptionally(StoreErrors.answered(new String(problem, StandardCharsets.UTF_8)));
         } else if (reply instanceof List<?> done) {
             answer.complete(done);
         }

@@ -148,11 +148,6 @@ final class StoreErrors {
         return cause instanceof RedisCommandExecutionException ? message(cause) : "";
     }
 
-    /** Returns the exception for a script's report about a queue. */
-    static StoreException ofQueue(String said) {
-        return answered(said);
-    }
-
     static StoreException of(Throwable error) {
         Throwable cause = unwrap(error);
         if (cause instanceof StoreException known) {
@@ -200,7 +195,8 @@ final class StoreErrors {
         return error.getCause() == null ? error : root(error.getCause());
     }
 
-    private static StoreException answered(String message) {
+    /** Returns the exception for an error of Redis, or for a script's report about a queue. */
+    static StoreException answered(String message) {
         int ours = message.indexOf(OURS);
         String code = code(message);
         boolean isDirty = ours >= 0
