@@ -156,7 +156,8 @@ final class AdaptiveLimit {
             // On a saturated link the batches grow with the limit, until three of them take longer than the timeout.
             // A tighter bound would starve a slow disk, whose batches take equally long at any size.
             double time = (double) Math.max(timeoutNanos, HORIZON_NANOS);
-            double rate = peakServed / (double) Math.max(lastPeriodNanos, earlierPeriodNanos);
+            long peakNanos = served >= peakServed ? lastPeriodNanos : Math.max(lastPeriodNanos, earlierPeriodNanos);
+            double rate = peakServed / (double) peakNanos;
             // The largest batch overstates the rate, which is too risky once slow answers barely arrive in time.
             rate = latencyNanos > 0.8 * time && peakFlightNanos > time / 2 ? Math.min(rate, peakPerNano) : rate;
             return HEADROOM + (int) Math.min(busy, Math.max(peakServed, rate * time));

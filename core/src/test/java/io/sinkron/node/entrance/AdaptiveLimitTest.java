@@ -3,7 +3,6 @@ package io.sinkron.node.entrance;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -24,13 +23,14 @@ class AdaptiveLimitTest {
         assertEquals(expected, limit.calls(MILLISECONDS.toNanos(timeoutMillis), 10_000, true, now));
     }
 
-    @Test
-    void aSmallQuickBatchDoesNotHideHowLongTheLargeOneTook() {
+    @ParameterizedTest
+    @CsvSource({"1, 204", "100, 304"})
+    void aSlowBatchCountsUntilAQuickOneIsAsLarge(int quickBatch, int expected) {
         AdaptiveLimit limit = new AdaptiveLimit(CallKind.SEND, 0);
         answer(limit, 100, 2_500, 2_500, 2_500);
         answer(limit, 100, 5_000, 2_500, 2_500);
-        answer(limit, 1, 5_500, 2_500, 2_500);
-        assertEquals(204, limit.calls(MILLISECONDS.toNanos(5_000), 10_000, true, MILLISECONDS.toNanos(5_500)));
+        answer(limit, quickBatch, 5_500, 2_500, 2_500);
+        assertEquals(expected, limit.calls(MILLISECONDS.toNanos(5_000), 10_000, true, MILLISECONDS.toNanos(5_500)));
     }
 
     /** The cluster answers a batch of 32 calls each second, and then one larger batch. */
