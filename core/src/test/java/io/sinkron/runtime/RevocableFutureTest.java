@@ -285,4 +285,13 @@ class RevocableFutureTest {
         tasks.get(0).run();
         assertTrue(future.isDone());
     }
+
+    @Test
+    void onlyTheFirstEndByTheApplicationReportsSuccess() {
+        RevocableFuture<String> future = future(Runnable::run);
+        assertTrue(future.completeExceptionally(new IllegalStateException()));
+        assertFalse(future.completeExceptionally(new IllegalStateException()));
+        assertFalse(future.complete("late"));
+        assertEquals(1, revoked.get());
+    }
 }

@@ -43,4 +43,11 @@ class StoreHealthTest {
         assertEquals(List.of(FAILED), health.findings(List.of(), "failed", StoreHealth.LAG_NANOS));
         assertEquals(List.of(), health.findings(List.of(), "", StoreHealth.LAG_NANOS));
     }
+
+    @Test
+    void aWarningOfTheStoreDoesNotHideAFailure() {
+        Finding warning = FindingCode.REDIS_NOT_DURABLE.finding("no file").withServices(Set.of(ServiceKind.QUEUES));
+        health.failed("failed", 0);
+        assertEquals(List.of(warning, FAILED), health.findings(List.of(warning), "", 1));
+    }
 }

@@ -23,7 +23,7 @@ class WallClockWatchTest {
     @Test
     void theFindingBeginsBeyondAMinuteAndEndsWhenTheClockIsSet() {
         String aMinuteAhead = "this node's wall clock is 1 min ahead of the cluster's time";
-        assertEquals("", messageAt(Duration.ofSeconds(59)));
+        assertEquals("", messageAt(Duration.ofSeconds(60)));
         assertEquals(aMinuteAhead, messageAt(Duration.ofSeconds(61)));
         assertEquals(aMinuteAhead, messageAt(Duration.ofSeconds(59)));
         assertEquals("", messageAt(Duration.ofSeconds(1)));

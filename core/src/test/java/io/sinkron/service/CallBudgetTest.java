@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Refusal;
 import io.sinkron.ServiceKind;
+import io.sinkron.runtime.Callbacks;
+import io.sinkron.runtime.SystemPlatform;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class CallBudgetTest {
@@ -30,6 +33,19 @@ class CallBudgetTest {
             budget.giveBack(service, CallBudget.CALL_BYTES);
             assertEquals(Optional.empty(), take(budget, service, 1));
         }
+    }
+
+    @Test
+    void stepsThatHoldAValueAreChargedUntilTheyEnd() {
+        CallBudget budget = new CallBudget(10_000);
+        Callbacks callbacks = new Callbacks(new SystemPlatform("test"), "test", Runnable::run);
+        Operation<String> operation = new Operation<>(null, callbacks, budget, 1_000_000_000, Optional.empty(), null);
+        CompletableFuture<String> steps = new CompletableFuture<>();
+        CompletableFuture<String> result = operation.holding(ServiceKind.CACHES, 10_000, () -> steps);
+        assertTrue(budget.refusal(ServiceKind.CACHES).isPresent());
+        steps.complete("done");
+        assertEquals("done", result.join());
+        assertEquals(Optional.empty(), budget.refusal(ServiceKind.CACHES));
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.sinkron.node.entrance;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -90,5 +91,25 @@ class AdaptiveLimitTest {
         long timeout = MILLISECONDS.toNanos(200);
         limit.timedOut(timeout, now - timeout, 100, false, now);
         assertEquals(isShed, limit.isShedding(now));
+    }
+
+    @Test
+    void aLargeBatchIsForgottenGradually() {
+        AdaptiveLimit limit = new AdaptiveLimit(CallKind.SEND, 0);
+        for (long second = 1; second <= 12; second++) {
+            answer(limit, second == 1 ? 100 : 10, 1_000 * second, 1_000, 1_000);
+        }
+        // Three batches of 100 calls, less 2 % for each of ten periods, and the headroom.
+        assertEquals(249, limit.calls(MILLISECONDS.toNanos(5_000), 10_000, true, MILLISECONDS.toNanos(12_000)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SEND, false", "WRITE, false", "READ, true", "LOOKUP, true"})
+    void readsAndLookupsAreShedSoonerBecauseALoadMayFollow(CallKind kind, boolean isShed) {
+        AdaptiveLimit limit = new AdaptiveLimit(kind, 0);
+        long timeout = MILLISECONDS.toNanos(5_000);
+        long flight = MILLISECONDS.toNanos(500);
+        limit.timedOut(timeout, timeout - flight, 10_000, true, timeout);
+        assertEquals(isShed, limit.sheds(timeout, 3 * flight, timeout));
     }
 }
