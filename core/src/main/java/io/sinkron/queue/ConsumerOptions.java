@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.Consumer;
 
 /**
  * Options of a consumer of a {@link MessageQueue}. Immutable; each method with an argument returns a changed copy.
@@ -132,16 +133,7 @@ public record ConsumerOptions(
      * @return the changed copy
      */
     public ConsumerOptions concurrency(int messages) {
-        return new ConsumerOptions(
-                messages,
-                prefetch,
-                firstRetryDelay,
-                longestRetryDelay,
-                closeTimeout,
-                session,
-                handlerTimeout,
-                rate,
-                threads);
+        return changed(draft -> draft.concurrency = messages);
     }
 
     /**
@@ -154,16 +146,7 @@ public record ConsumerOptions(
      * @return the changed copy
      */
     public ConsumerOptions prefetch(int messages) {
-        return new ConsumerOptions(
-                concurrency,
-                messages,
-                firstRetryDelay,
-                longestRetryDelay,
-                closeTimeout,
-                session,
-                handlerTimeout,
-                rate,
-                threads);
+        return changed(draft -> draft.prefetch = messages);
     }
 
     /**
@@ -174,8 +157,10 @@ public record ConsumerOptions(
      * @return the changed copy
      */
     public ConsumerOptions retryDelay(Duration first, Duration longest) {
-        return new ConsumerOptions(
-                concurrency, prefetch, first, longest, closeTimeout, session, handlerTimeout, rate, threads);
+        return changed(draft -> {
+            draft.firstRetryDelay = first;
+            draft.longestRetryDelay = longest;
+        });
     }
 
     /**
@@ -193,16 +178,7 @@ public record ConsumerOptions(
      * @return the changed copy
      */
     public ConsumerOptions handlerTimeout(Duration longest) {
-        return new ConsumerOptions(
-                concurrency,
-                prefetch,
-                firstRetryDelay,
-                longestRetryDelay,
-                closeTimeout,
-                session,
-                longest,
-                rate,
-                threads);
+        return changed(draft -> draft.handlerTimeout = longest);
     }
 
     /**
@@ -212,16 +188,7 @@ public record ConsumerOptions(
      * @return the changed copy
      */
     public ConsumerOptions closeTimeout(Duration longest) {
-        return new ConsumerOptions(
-                concurrency,
-                prefetch,
-                firstRetryDelay,
-                longestRetryDelay,
-                longest,
-                session,
-                handlerTimeout,
-                rate,
-                threads);
+        return changed(draft -> draft.closeTimeout = longest);
     }
 
     /**
@@ -240,16 +207,7 @@ public record ConsumerOptions(
      * @return the changed copy
      */
     public ConsumerOptions session(LockSession owner) {
-        return new ConsumerOptions(
-                concurrency,
-                prefetch,
-                firstRetryDelay,
-                longestRetryDelay,
-                closeTimeout,
-                Optional.of(owner),
-                handlerTimeout,
-                rate,
-                threads);
+        return changed(draft -> draft.session = Optional.of(owner));
     }
 
     /**
@@ -271,16 +229,7 @@ public record ConsumerOptions(
      * @return the changed copy
      */
     public ConsumerOptions rate(int messages, Duration period) {
-        return new ConsumerOptions(
-                concurrency,
-                prefetch,
-                firstRetryDelay,
-                longestRetryDelay,
-                closeTimeout,
-                session,
-                handlerTimeout,
-                Optional.of(new Rate(messages, period)),
-                threads);
+        return changed(draft -> draft.rate = Optional.of(new Rate(messages, period)));
     }
 
     /**
@@ -291,16 +240,35 @@ public record ConsumerOptions(
      * @return the changed copy
      */
     public ConsumerOptions threads(ThreadFactory factory) {
+        return changed(draft -> draft.threads = Optional.of(factory));
+    }
+
+    private ConsumerOptions changed(Consumer<Draft> change) {
+        Draft draft = new Draft();
+        change.accept(draft);
         return new ConsumerOptions(
-                concurrency,
-                prefetch,
-                firstRetryDelay,
-                longestRetryDelay,
-                closeTimeout,
-                session,
-                handlerTimeout,
-                rate,
-                Optional.of(factory));
+                draft.concurrency,
+                draft.prefetch,
+                draft.firstRetryDelay,
+                draft.longestRetryDelay,
+                draft.closeTimeout,
+                draft.session,
+                draft.handlerTimeout,
+                draft.rate,
+                draft.threads);
+    }
+
+    /** A mutable copy of these options. */
+    private final class Draft {
+        int concurrency = concurrency();
+        int prefetch = prefetch();
+        Duration firstRetryDelay = firstRetryDelay();
+        Duration longestRetryDelay = longestRetryDelay();
+        Duration closeTimeout = closeTimeout();
+        Optional<LockSession> session = session();
+        Duration handlerTimeout = handlerTimeout();
+        Optional<Rate> rate = rate();
+        Optional<ThreadFactory> threads = threads();
     }
 
     /**
