@@ -50,10 +50,6 @@ final class AdaptiveLimit {
 
     private long periodStartNanos;
     private long lastPeriodNanos = PERIOD_NANOS;
-
-    /** The length of the period before the last. A batch's answers are counted after the period that it took. */
-    private long earlierPeriodNanos;
-
     private int served;
     private double latencySumNanos;
 
@@ -69,6 +65,11 @@ final class AdaptiveLimit {
     /** The lowest such mean of the last seconds without shedding. */
     private double usualNanos = HORIZON_NANOS;
 
+    /** The most calls that were open since {@link #unlimitedNanos}, first at {@link #grownNanos}. */
+    private int peakOpen;
+
+    private long grownNanos;
+    private long unlimitedNanos;
     private long servedNanos;
     private long failedNanos;
 
@@ -128,7 +129,6 @@ final class AdaptiveLimit {
                 usualNanos = Math.min(latencyNanos, exceededNanos > 0 ? usualNanos : usualNanos / SLOW_DECAY + 1e6);
             }
             periodStartNanos = now;
-            earlierPeriodNanos = lastPeriodNanos;
             lastPeriodNanos = length;
             served = 0;
             latencySumNanos = 0;
@@ -156,12 +156,20 @@ final class AdaptiveLimit {
             // On a saturated link the batches grow with the limit, until three of them take longer than the timeout.
             // A tighter bound would starve a slow disk, whose batches take equally long at any size.
             double time = (double) Math.max(timeoutNanos, HORIZON_NANOS);
-            long peakNanos = served >= peakServed ? lastPeriodNanos : Math.max(lastPeriodNanos, earlierPeriodNanos);
-            double rate = peakServed / (double) peakNanos;
+            double inTime = time / (double) lastPeriodNanos * peakServed;
             // The largest batch overstates the rate, which is too risky once slow answers barely arrive in time.
-            rate = latencyNanos > 0.8 * time && peakFlightNanos > time / 2 ? Math.min(rate, peakPerNano) : rate;
-            return HEADROOM + (int) Math.min(busy, Math.max(peakServed, rate * time));
+            // After a stall the mean rate is too low, though, so it applies only to a backlog that keeps growing.
+            grownNanos = open > peakOpen ? now : grownNanos;
+            peakOpen = Math.max(peakOpen, open);
+            if (grownNanos - unlimitedNanos > HORIZON_NANOS
+                    && latencyNanos > 0.8 * time
+                    && peakFlightNanos > time / 2) {
+                inTime = Math.min(inTime, peakPerNano * time);
+            }
+            return HEADROOM + (int) Math.min(busy, Math.max(peakServed, inTime));
         }
+        unlimitedNanos = now;
+        peakOpen = 0;
         // Writes start slowly, because each causes several messages, behind which the members' leases would wait.
         return isOfWrites ? (int) (busy + FIRST_WRITES + (double) (now - createdNanos) / 1e6) : Integer.MAX_VALUE;
     }

@@ -23,7 +23,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -75,6 +77,39 @@ class SurgeSimulationTest {
     @Tag("slow")
     void unevenBatchesDoNotLeaveManySendsUnknown() {
         check(27_010_203_500_063L);
+    }
+
+    @Test
+    void aBurstAfterAPauseReachesADistantStoreInTime() {
+        try (SimulatedNodes cluster =
+                new SimulatedNodes(Memory.EXTERNAL, options -> options(options, Memory.EXTERNAL), 1)) {
+            int client = cluster.addClient();
+            Supplier<CompletableFuture<?>> send =
+                    () -> cluster.node(client).queue("q", Codec.utf8()).sendAsync(Message.of("m"), CallOptions.DEFAULT);
+            cluster.await(cluster.call(client, send::get));
+            cluster.pass(Duration.ofSeconds(1));
+            cluster.store().distance(Duration.ofMillis(400).toNanos());
+
+            List<CompletableFuture<?>> sends = new ArrayList<>();
+            for (int step = 0; step < 100; step++) {
+                if (step == 40) {
+                    cluster.machines()
+                            .forEach(
+                                    member -> member.pause(Duration.ofSeconds(2).toNanos()));
+                }
+                int due = step == 70 ? 300 : 1;
+                var unused = cluster.begin(
+                        client,
+                        () -> sends.addAll(Stream.generate(send).limit(due).toList()));
+                cluster.pass(Duration.ofMillis(100));
+            }
+            cluster.until(() -> sends.stream().allMatch(CompletableFuture::isDone));
+            assertEquals(
+                    399,
+                    sends.stream()
+                            .filter(each -> !each.isCompletedExceptionally())
+                            .count());
+        }
     }
 
     private static void check(long seed) {
