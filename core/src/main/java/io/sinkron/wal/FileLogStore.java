@@ -121,8 +121,7 @@ public final class FileLogStore implements LogStore {
      * otherwise the next starts of both would have the same number, and the other nodes would take them for one
      * process. Call it before {@code recover}.
      *
-     * @param count how many, at least 0; ignored on a blank directory, and on a new member's that has stored a term but
-     *     no entry yet, where Raft would mistake the gap for that of {@link #outnumber}
+     * @param count how many, at least 0; ignored on a blank directory
      */
     public FileLogStore skippingStarts(int count) {
         if (count < 0) {
@@ -169,8 +168,7 @@ public final class FileLogStore implements LogStore {
             }
             state.ownedBy(owner);
         }
-        int skipped = state.hardState().identity() > 0 && state.terms().next() == 1 ? 0 : skippedStarts;
-        long incarnation = state.incarnation() == 0 ? firstIncarnation : state.incarnation() + 1 + skipped;
+        long incarnation = state.incarnation() == 0 ? firstIncarnation : state.incarnation() + 1 + skippedStarts;
         writer = new LogOpening(disk, files, options.writeBufferBytes()).open(log, incarnation, state.hardState());
         state.places().written();
         reader = new EntryReader(disk, state.places());
@@ -273,6 +271,13 @@ public final class FileLogStore implements LogStore {
             writer.startBatch(SegmentWriter.BESIDE_ENTRIES_BYTES + MAX_OWNER_BYTES);
             state.started(Math.max(state.incarnation(), latest) + 1);
             writer.incarnation(state.incarnation());
+            // A crash must not leave a new disk with the higher number, but with an identity below the lost disk's.
+            // Any identity is safe on a disk without entries, and Raft's next write confirms or replaces this one.
+            HardState old = state.hardState();
+            if (old.identity() > 0 && state.terms().next() == 1) {
+                state.voted(new HardState(old.term(), old.votedFor(), state.incarnation(), old.cluster()));
+                writer.hardState(state.hardState());
+            }
             writer.commit();
             writer.force();
             return state.incarnation();

@@ -100,10 +100,6 @@ final class RaftState {
                     "the data directory is inconsistent: its log ends in term " + log.lastTerm()
                             + ", beyond the recovered term " + term + ". Replace this member (see docs/operations.md)");
         }
-        // A crash may have interrupted a renumbering. The group would never accept the disk's old, lower identity.
-        if (identity > Server.FOUNDER && log.lastIndex() == 0 && start - identity >= Raft.SKIPPED_STARTS) {
-            renumbered(start);
-        }
     }
 
     /**
@@ -290,6 +286,9 @@ final class RaftState {
             identity = number;
         } else if (!isMembers && configuration().contains(self)) {
             identity = number;
+            writeHardState();
+        } else if (identity > Server.FOUNDER) {
+            // The store may have raised the identity together with the number.
             writeHardState();
         }
     }

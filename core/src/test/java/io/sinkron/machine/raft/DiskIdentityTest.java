@@ -71,16 +71,24 @@ class DiskIdentityTest {
     }
 
     @Test
-    void aRestartCompletesAnInterruptedRenumbering() throws IOException {
+    void aCrashDuringARenumberingLeavesTheNewIdentity() throws IOException {
         long number;
         try (LogStore store = firstStart()) {
-            number = store.outnumber(LOST_DISK + Raft.SKIPPED_STARTS);
+            number = store.outnumber(LOST_DISK);
         }
-        Raft raft = restart(FOUNDERS);
-        assertEquals(new Server(N1, number + 1), raft.server());
-        assertEquals(
-                hardState(number + 1),
-                raft.effects().write().orElseThrow().batch().hardState());
+        assertEquals(new Server(N1, number), restart(FOUNDERS).server());
+        try (LogStore store = store()) {
+            assertEquals(hardState(number).orElseThrow(), store.recover().hardState());
+        }
+    }
+
+    /** Otherwise the peers would take a directory and its copy for one process. */
+    @Test
+    void aDiskWithoutEntriesSkipsStarts() throws IOException {
+        firstStart().close();
+        try (LogStore store = store()) {
+            assertEquals(LOST_DISK, store.recover().incarnation());
+        }
     }
 
     @Test
@@ -104,10 +112,33 @@ class DiskIdentityTest {
 
     @Test
     void aMembersDiskKeepsItsIdentity() throws IOException {
-        try (LogStore store = firstStart()) {
+        try (LogStore store = firstStart(new LogEntry(1, 1, 0, LogEntry.Kind.NOOP, Bytes.EMPTY))) {
             store.outnumber(LOST_DISK);
         }
+        assertEquals(new Server(N1, FIRST_START), restart(listing(FIRST_START)).server());
+    }
+
+    @Test
+    void aFoundersDiskKeepsItsIdentityBeforeItsFirstEntry() throws IOException {
+        long founder = Server.founderIdentity(N1, FIRST_START);
+        try (LogStore store = store()) {
+            store.recover();
+            store.append(new LogBatch(hardState(founder), 0, List.of()));
+            store.outnumber(LOST_DISK);
+        }
+        assertEquals(new Server(N1, founder), restart(FOUNDERS).server());
+    }
+
+    @Test
+    void raftRestoresTheIdentityOfAMemberWhoseEntriesAreNotStoredYet() throws IOException {
+        firstStart().close();
         Configuration group = listing(FIRST_START);
+        try (LogStore store = store()) {
+            Raft raft = new Raft(RaftOptions.DEFAULT, N1, group, store.recover(), new Random(1), 0);
+            raft.renumbered(store.outnumber(LOST_DISK), 0);
+            store.append(raft.effects().write().orElseThrow().batch());
+            store.sync();
+        }
         assertEquals(new Server(N1, FIRST_START), restart(group).server());
     }
 }
