@@ -65,11 +65,6 @@ final class AdaptiveLimit {
     /** The lowest such mean of the last seconds without shedding. */
     private double usualNanos = HORIZON_NANOS;
 
-    /** The most calls that were open since {@link #unlimitedNanos}, first at {@link #grownNanos}. */
-    private int peakOpen;
-
-    private long grownNanos;
-    private long unlimitedNanos;
     private long servedNanos;
     private long failedNanos;
 
@@ -155,21 +150,9 @@ final class AdaptiveLimit {
         if (isLate && (isBacklog || (hasWaiting && isOfAcquires))) {
             // On a saturated link the batches grow with the limit, until three of them take longer than the timeout.
             // A tighter bound would starve a slow disk, whose batches take equally long at any size.
-            double time = (double) Math.max(timeoutNanos, HORIZON_NANOS);
-            double inTime = time / (double) lastPeriodNanos * peakServed;
-            // The largest batch overstates the rate, which is too risky once slow answers barely arrive in time.
-            // After a stall the mean rate is too low, though, so it applies only to a backlog that keeps growing.
-            grownNanos = open > peakOpen ? now : grownNanos;
-            peakOpen = Math.max(peakOpen, open);
-            if (grownNanos - unlimitedNanos > HORIZON_NANOS
-                    && latencyNanos > 0.8 * time
-                    && peakFlightNanos > time / 2) {
-                inTime = Math.min(inTime, peakPerNano * time);
-            }
-            return HEADROOM + (int) Math.min(busy, Math.max(peakServed, inTime));
+            double periodsInTime = (double) Math.max(timeoutNanos, HORIZON_NANOS) / (double) lastPeriodNanos;
+            return HEADROOM + (int) Math.min(busy, Math.max(1, periodsInTime) * peakServed);
         }
-        unlimitedNanos = now;
-        peakOpen = 0;
         // Writes start slowly, because each causes several messages, behind which the members' leases would wait.
         return isOfWrites ? (int) (busy + FIRST_WRITES + (double) (now - createdNanos) / 1e6) : Integer.MAX_VALUE;
     }

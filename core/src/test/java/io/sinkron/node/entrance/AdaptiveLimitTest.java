@@ -33,31 +33,14 @@ class AdaptiveLimitTest {
         assertEquals(304, calls(limit, 10_000, 5_500));
     }
 
-    @ParameterizedTest
-    @CsvSource({"4500, 3000, 100, 164", "4500, 3000, 200, 204", "4000, 3000, 100, 304", "4500, 2500, 100, 304"})
-    void theRateBoundsTheCallsOnceSlowAnswersBarelyArriveInTime(
-            long latencyMillis, long flightMillis, int lastBatch, int expected) {
-        assertEquals(expected, calls(afterBatches(latencyMillis, flightMillis, lastBatch), 10_000, 50_000), 1);
-    }
-
-    @ParameterizedTest
-    @CsvSource({"5001, 1001, 164", "5000, 1001, 304", "5001, 1000, 304"})
-    void theRateBoundsOnlyABacklogThatStillGrowsAfterATimeout(long laterMillis, int open, int expected) {
-        AdaptiveLimit limit = afterBatches(4_500, 3_000, 100);
-        assertEquals(164, calls(limit, 10_000, 50_000), 1);
-        assertEquals(Integer.MAX_VALUE, calls(limit, 1, 50_000));
-        assertEquals(304, calls(limit, 1_000, 50_000));
-        assertEquals(expected, calls(limit, open, 50_000 + laterMillis), 1);
-        assertEquals(expected, calls(limit, 900, 56_000), 1);
-    }
-
-    /** The cluster answers a batch of 32 calls each second, and in the 50th second a larger one. */
-    private static AdaptiveLimit afterBatches(long latencyMillis, long flightMillis, int lastBatch) {
+    /** The mean rate shows the earlier load, and not what a slow disk can serve. */
+    @Test
+    void anEarlierLightLoadDoesNotBoundTheCalls() {
         AdaptiveLimit limit = new AdaptiveLimit(CallKind.SEND, 0);
         for (long second = 1; second <= 50; second++) {
-            answer(limit, second < 50 ? 32 : lastBatch, 1_000 * second, latencyMillis, flightMillis);
+            answer(limit, second < 50 ? 32 : 100, 1_000 * second, 4_500, 3_000);
         }
-        return limit;
+        assertEquals(304, calls(limit, 10_000, 50_000));
     }
 
     private static int calls(AdaptiveLimit limit, int open, long atMillis) {

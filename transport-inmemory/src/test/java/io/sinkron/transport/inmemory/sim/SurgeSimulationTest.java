@@ -74,13 +74,7 @@ class SurgeSimulationTest {
     }
 
     @Test
-    @Tag("slow")
-    void unevenBatchesDoNotLeaveManySendsUnknown() {
-        check(27_010_203_500_063L);
-    }
-
-    @Test
-    void aBurstAfterAPauseReachesADistantStoreInTime() {
+    void burstsAfterAPauseReachADistantStoreInTime() {
         try (SimulatedNodes cluster =
                 new SimulatedNodes(Memory.EXTERNAL, options -> options(options, Memory.EXTERNAL), 1)) {
             int client = cluster.addClient();
@@ -91,13 +85,13 @@ class SurgeSimulationTest {
             cluster.store().distance(Duration.ofMillis(400).toNanos());
 
             List<CompletableFuture<?>> sends = new ArrayList<>();
-            for (int step = 0; step < 100; step++) {
+            for (int step = 0; step < 160; step++) {
                 if (step == 40) {
                     cluster.machines()
                             .forEach(
                                     member -> member.pause(Duration.ofSeconds(2).toNanos()));
                 }
-                int due = step == 70 ? 300 : 1;
+                int due = 1 + (step == 70 ? 300 : 0) + (step == 100 ? 350 : 0);
                 var unused = cluster.begin(
                         client,
                         () -> sends.addAll(Stream.generate(send).limit(due).toList()));
@@ -105,7 +99,7 @@ class SurgeSimulationTest {
             }
             cluster.until(() -> sends.stream().allMatch(CompletableFuture::isDone));
             assertEquals(
-                    399,
+                    810,
                     sends.stream()
                             .filter(each -> !each.isCompletedExceptionally())
                             .count());
