@@ -289,7 +289,7 @@ final class RaftState {
             writeHardState();
         } else if (identity > Server.FOUNDER) {
             // The store may have raised the identity together with the number.
-            writeHardState();
+            stream.rewriteHardState();
         }
     }
 
