@@ -28,6 +28,10 @@ class ReleasedBinderTest {
                 SinkronMetrics meters = new SinkronMetrics(node, Duration.ZERO)) {
             node.queue("mails", Codec.utf8()).send("hello");
             node.cache("stock", Codec.utf8(), Codec.longs()).put("apples", 1L);
+            // A member measures its caches a few milliseconds after a write.
+            while (node.cluster().status().state().caches().isEmpty()) {
+                Thread.sleep(5);
+            }
             meters.bindTo(registry);
             meters.refresh().join();
             Baselines.assertKept(
