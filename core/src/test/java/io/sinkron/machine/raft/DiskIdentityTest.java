@@ -141,4 +141,21 @@ class DiskIdentityTest {
         }
         assertEquals(new Server(N1, FIRST_START), restart(group).server());
     }
+
+    @Test
+    void aMembersAnswersDoNotWaitForTheRewriteOfItsIdentity() throws IOException {
+        firstStart().close();
+        Raft raft = restart(listing(FIRST_START));
+        raft.renumbered(LOST_DISK + 1, 0);
+        raft.receive(N2, FounderMessages.voteRequest(2, 0, 0), 0);
+
+        RaftEffects effects = raft.effects();
+        assertEquals(
+                hardState(FIRST_START), effects.write().orElseThrow().batch().hardState());
+        assertEquals(
+                List.of(RaftMessage.VoteResponse.class),
+                effects.messages().stream()
+                        .map(sent -> sent.message().getClass())
+                        .toList());
+    }
 }
