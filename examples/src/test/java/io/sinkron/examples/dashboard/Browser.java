@@ -12,6 +12,8 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,15 +36,18 @@ final class Browser {
     private static final Duration PATIENCE = Duration.ofSeconds(40);
     private static final long POLL_MILLIS = 50;
     private static final int HEIGHT = 900;
+    private static final int REPORTED_LOG_ENTRIES = 8;
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     private final Process driver;
+    private final Path log;
     private String url;
 
-    private Browser(Process driver, int port) {
+    private Browser(Process driver, int port, Path log) {
         this.driver = driver;
+        this.log = log;
         this.url = "http://127.0.0.1:" + port;
     }
 
@@ -58,11 +63,12 @@ final class Browser {
             return Optional.empty();
         }
         int port = LocalNodes.freePorts(1).get(0);
-        Process process = new ProcessBuilder(driver.get().toString(), "--port=" + port)
+        Path log = directory.resolve("driver.log");
+        Process process = new ProcessBuilder(driver.get().toString(), "--port=" + port, "--verbose")
                 .redirectErrorStream(true)
-                .redirectOutput(directory.resolve("driver.log").toFile())
+                .redirectOutput(log.toFile())
                 .start();
-        Browser browser = new Browser(process, port);
+        Browser browser = new Browser(process, port, log);
         try {
             browser.openSession(program.get(), directory);
         } catch (Exception | AssertionError e) {
@@ -196,13 +202,25 @@ final class Browser {
                 .POST(HttpRequest.BodyPublishers.ofString(JSON.writeValueAsString(body))));
     }
 
-    private static JsonNode send(HttpRequest.Builder request) throws IOException, InterruptedException {
-        HttpResponse<String> response =
-                HTTP.send(request.timeout(PATIENCE).build(), HttpResponse.BodyHandlers.ofString());
+    private JsonNode send(HttpRequest.Builder request) throws IOException, InterruptedException {
+        HttpResponse<String> response;
+        try {
+            response = HTTP.send(request.timeout(PATIENCE).build(), HttpResponse.BodyHandlers.ofString());
+        } catch (HttpTimeoutException e) {
+            throw new IOException(request.build() + " timed out. The driver's log ends with:\n" + endOfLog(), e);
+        }
         JsonNode value = JSON.readTree(response.body()).path("value");
         if (response.statusCode() != 200) {
             throw new IOException(response.uri() + ": " + value.path("message").asText());
         }
         return value;
+    }
+
+    /** Shows whether the driver received a command, and which answer of the browser it is waiting for. */
+    private String endOfLog() throws IOException {
+        List<String> entries = Files.readAllLines(log, StandardCharsets.ISO_8859_1).stream()
+                .filter(line -> line.startsWith("["))
+                .toList();
+        return String.join("\n", entries.subList(Math.max(0, entries.size() - REPORTED_LOG_ENTRIES), entries.size()));
     }
 }
