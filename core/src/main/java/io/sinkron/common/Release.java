@@ -6,7 +6,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class Release {
     /** Its name, as the build has it. */
-    public static final String NAME = "0.9.0";
+    public static final String NAME = "1.0.0";
 
     /**
      * The entry of a member's metadata that names its release. Older releases pass metadata on as it is, so this works
