@@ -10,14 +10,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outcome of some calls that ran one after the other on one state of a bucket. It has no effect until its state is
- * written and its ends are run. Immutable.
+ * The outcome of running several calls, one after the other, on the stored state of a bucket. A batch has no effect
+ * until its caller writes {@link #changed} to the cache and runs {@link #ends}. Immutable.
  */
 final class Batch {
-    /** The life of a bucket that must not expire. */
+    /** The value of {@link #lifeMillis} for a bucket that must not expire. */
     static final long FOR_EVER = Long.MAX_VALUE;
 
-    /** The steps that end the calls, in the order of the calls. */
+    /** For each call in order, the action that completes the call with its result or failure. */
     final List<Runnable> ends;
 
     /** The bucket after the last call; null if no call has changed it. */
@@ -33,9 +33,10 @@ final class Batch {
     }
 
     /**
-     * Runs calls. A command that throws fails only its own call.
+     * Runs the commands of the calls in order, without completing the calls. A command that throws fails only its own
+     * call.
      *
-     * @param stored null for an absent bucket
+     * @param stored the bucket's serialized state; null if the bucket doesn't exist
      * @param clock the time by which buckets refill, in nanoseconds
      */
     static Batch run(
@@ -48,7 +49,8 @@ final class Batch {
         long lifeMillis = 0;
         for (BucketCall<?> call : calls) {
             try {
-                // Each command gets a state of its own, because commands also alter a state that they don't store.
+                // Each command works on its own copy, because a command may alter the state without marking it as
+                // modified.
                 MutableBucketEntry bucket = new MutableBucketEntry(changed == null ? stored : changed);
                 long now = clock.getAsLong();
                 Runnable end = call.run(bucket, now);
@@ -65,7 +67,10 @@ final class Batch {
         return new Batch(ends, changed, lifeMillis);
     }
 
-    /** A bucket that expired early would come back full, so one that outlasts every entry is kept for ever. */
+    /**
+     * Returns the time to live that a bucket needs. If that exceeds the cache's maximum, the bucket never expires,
+     * because a bucket that expired too early would be created again with all its tokens.
+     */
     private static long lifeMillis(RemoteBucketState state, long nowNanos, ExpirationAfterWriteStrategy expiration) {
         long millis = expiration.calculateTimeToLiveMillis(state, nowNanos);
         return millis < 0 || millis > CacheConfig.MAX_TTL_MILLIS ? FOR_EVER : Math.max(1, millis);

@@ -5,16 +5,16 @@ import io.github.bucket4j.distributed.remote.MutableBucketEntry;
 import io.github.bucket4j.distributed.remote.Request;
 import java.util.concurrent.CompletableFuture;
 
-/** One command of Bucket4j for a bucket, from its caller to its result. Thread-safe. */
+/** One Bucket4j command for a bucket, with its deadline and its future result. Thread-safe. */
 final class BucketCall<T> {
     final Request<T> request;
 
-    /** By {@link System#nanoTime}. */
+    /** The time by which the call must end, as a value of {@link System#nanoTime}. */
     final long deadlineNanos;
 
     final CompletableFuture<CommandResult<T>> result = new CompletableFuture<>();
 
-    /** Wakes a blocked caller, because the call has ended or is the first in its queue. */
+    /** Wakes a blocked caller, either because its call has ended or because the call is now first in its queue. */
     final CompletableFuture<Void> signal = new CompletableFuture<>();
 
     BucketCall(Request<T> request, long deadlineNanos) {
@@ -22,7 +22,7 @@ final class BucketCall<T> {
         this.deadlineNanos = deadlineNanos;
     }
 
-    /** Runs the command, and returns the step that ends the call with its result. */
+    /** Runs the command, and returns an action that completes this call with the command's result. */
     Runnable run(MutableBucketEntry bucket, long nowNanos) {
         CommandResult<T> answer = request.getCommand().execute(bucket, nowNanos);
         return () -> {
@@ -31,7 +31,7 @@ final class BucketCall<T> {
         };
     }
 
-    /** Returns the step that ends the call with a failure. */
+    /** Returns an action that completes this call with a failure. */
     Runnable failing(Throwable failure) {
         return () -> {
             result.completeExceptionally(failure);

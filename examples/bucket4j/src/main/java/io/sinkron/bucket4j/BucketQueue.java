@@ -29,23 +29,28 @@ import org.jspecify.annotations.Nullable;
  * at a time, and each step is one call of the cache:
  *
  * <ul>
- * <li>A <em>read</em> comes first. It ends the calls if they change nothing, as when the bucket is empty. So refused
- *     calls take no copy from other processes.
- * <li>A <em>write</em> runs all calls that wait in one {@code compute}. The cluster gives the key to the processes in
- *     turn, so none starves. Further writes follow without a read while they change the bucket.
+ * <li>A <em>read</em> comes first, and runs the calls on the bucket that it finds. If they change nothing, as when the
+ *     bucket has no tokens, they are complete. Refused calls therefore don't invalidate the copies that other processes
+ *     have cached.
+ * <li>A <em>write</em> runs all waiting calls in one {@code compute}. The cluster gives the key to the processes in
+ *     turn, so none starves. As long as the calls change the bucket, further writes follow without a read.
  * </ul>
  *
- * <p>{@code compute} needs the entry's time to live before its function runs, so a write takes that from the step
- * before. If the bucket turns out to need another one, the write is given up, and repeated with a reserve.
+ * <p>{@code compute} needs the entry's time to live before its function runs, so a write uses the value that the
+ * previous step has calculated. If that value turns out not to suit the bucket, the write is abandoned and repeated
+ * with a <em>reserve</em>: a time to live that is longer than necessary.
  *
- * <p>A step ends by the deadline of the first call, which is the earliest. So no call needs a timer. Calls may be added
- * on any thread.
+ * <p>Each step ends by the deadline of the first call, which is the earliest deadline, so no call needs a timer of its
+ * own. Calls may be added on any thread.
  */
 final class BucketQueue<K> {
     /** The most calls that wait for one bucket. */
     static final int MAX_CALLS = 65_536;
 
-    /** The most calls of one step. Their commands take a few milliseconds, in which other processes wait. */
+    /**
+     * The maximum number of calls in one step. Their commands take a few milliseconds, while other processes wait for
+     * the key.
+     */
     private static final int MAX_BATCH = 1_024;
 
     private static final long RESERVE_MILLIS = 500;
@@ -59,15 +64,17 @@ final class BucketQueue<K> {
     /** The time to live of the next write; {@link #UNKNOWN} if a read comes next. */
     private long lifeMillis = UNKNOWN;
 
-    /** Whether the bucket has needed another time to live than a write had. */
+    /**
+     * Whether a write was abandoned because its time to live didn't suit the bucket. Later writes then add a reserve.
+     */
     private boolean needsReserve;
 
-    /** The options of the proxy manager. */
+    /** The operations that depend on the options of the proxy manager. */
     interface Rules {
-        /** Runs calls on a stored bucket; null for an absent one. */
+        /** Runs calls on a bucket's stored state, which is null if the bucket doesn't exist. */
         Batch run(List<BucketCall<?>> calls, byte @Nullable [] stored);
 
-        /** Returns the failure of a call whose time is over, and that had no effect. */
+        /** Returns the exception for a call whose deadline has passed before the call had any effect. */
         RuntimeException tooLate(BucketCall<?> call);
     }
 
@@ -75,11 +82,12 @@ final class BucketQueue<K> {
      * A step that has begun.
      *
      * @param done completes when the cache has answered
-     * @param end waits for that answer, takes the calls that it ends out of the queue, and returns their last steps
+     * @param end waits for the answer, removes the finished calls from the queue, and returns the actions that complete
+     *     those calls
      */
     record Step(CompletableFuture<?> done, Supplier<List<Runnable>> end) {}
 
-    /** Ends the function of a write so that nothing is written. */
+    /** Thrown by the function of a {@code compute} to abort it, so that nothing is written. */
     private static final class NotWritten extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -133,7 +141,8 @@ final class BucketQueue<K> {
     /** Begins the next step. The step before must have ended. */
     Step begin(BucketCall<?> first) {
         long leftNanos = first.deadlineNanos - System.nanoTime();
-        // A call with much more time than the first doesn't share its step, whose outcome may stay unknown.
+        // Calls with over twice as much time left as the first wait for a later step. If this step timed out with an
+        // unknown outcome, they would fail long before their own deadlines.
         long latest = first.deadlineNanos + leftNanos;
         try {
             if (leftNanos <= 0) {
@@ -147,7 +156,10 @@ final class BucketQueue<K> {
         }
     }
 
-    /** A call that arrives during the read must not use it, because the bucket may have changed before that call. */
+    /**
+     * Begins a read for the calls that are waiting now. A call that arrives later must not use this read, because the
+     * bucket may have changed between the read and that call's arrival.
+     */
     private Step read(CallOptions options, long latestDeadlineNanos) {
         List<BucketCall<?>> readers = waiting(latestDeadlineNanos);
         CompletableFuture<Optional<CacheEntry<byte[]>>> read = cache.getAsync(key, ReadMode.STRICT, options);
@@ -163,7 +175,10 @@ final class BucketQueue<K> {
         });
     }
 
-    /** The function takes the calls that wait when it runs. It runs again if it has lost the key meanwhile. */
+    /**
+     * Begins a write. Its function serves the calls that are waiting when the function runs. The cache runs the
+     * function again if this process has lost ownership of the key meanwhile.
+     */
     private Step write(CallOptions options, long latestDeadlineNanos) {
         long life = lifeMillis;
         List<Batch> runs = new CopyOnWriteArrayList<>();
@@ -191,7 +206,9 @@ final class BucketQueue<K> {
         });
     }
 
-    /** Returns the run of the function whose bucket was written. */
+    /**
+     * Returns the batch whose bucket was written, among those that the repeated runs of a write's function have made.
+     */
     private static Batch madeBy(List<Batch> runs, Optional<CacheEntry<byte[]>> written) {
         byte[] bucket = written.map(CacheEntry::value).orElse(null);
         return runs.stream()
@@ -208,7 +225,8 @@ final class BucketQueue<K> {
             expect(unwritten.batch);
             return unwritten.batch.changed == null ? finish(unwritten.batch) : List.of();
         }
-        // Without an effect, the later calls go on in the next step, for they have time left.
+        // UnavailableException means that nothing was written. Only the first call fails then, because the later ones
+        // have time left for another step.
         int affected = failure instanceof UnavailableException
                 ? 1
                 : runs.stream().mapToInt(run -> run.ends.size()).max().orElse(1);
@@ -219,7 +237,7 @@ final class BucketQueue<K> {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
-    /** Plans the next step, as if its calls did what these have done. */
+    /** Chooses the next step and its time to live, assuming that the next calls behave like those of this batch. */
     private void expect(Batch batch) {
         if (batch.changed == null) {
             lifeMillis = UNKNOWN;

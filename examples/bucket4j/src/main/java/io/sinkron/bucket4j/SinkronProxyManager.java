@@ -35,18 +35,20 @@ import org.jspecify.annotations.Nullable;
  * boolean isAllowed = buckets.getProxy(userId, () -> perUser).tryConsume(1);
  * }</pre>
  *
- * <p>A bucket is changed in {@link CoherentCache#compute}, so processes get it in turn, and no change is repeated after
- * a conflict. The calls that wait for a bucket at one proxy manager share one write, so use one proxy manager in a
- * process. A call that changes nothing, such as one that an empty bucket refuses, is answered from the local copy.
- * Bucket4j refills by the wall clock of the calling process, so keep the clocks synchronized. Thread-safe.
+ * <p>A bucket is changed in {@link CoherentCache#compute}, so processes get exclusive access to it in turn, and no
+ * change is repeated after a conflict. The calls that wait for a bucket at one proxy manager share one write, so use
+ * one proxy manager in a process. A call that changes nothing, such as one that an empty bucket refuses, is answered
+ * from the local copy. Bucket4j refills by the wall clock of the calling process, so keep the clocks synchronized.
+ * Thread-safe.
  *
  * <p>A call ends within {@link Builder#requestTimeout}, or else within the cache's {@code timeout}. It fails with the
  * {@link io.sinkron.SinkronException} family, or with Bucket4j's {@code TimeoutException} if its request timeout passes
- * between two steps. At most 65,536 blocked and as many asynchronous calls may wait for one bucket.
+ * while it waits for its next read or write of the cache. At most 65,536 blocked and as many asynchronous calls may
+ * wait for one bucket.
  *
  * <p>Buckets are changed on the node's threads, also if the node or the cache has an executor. The node's executor runs
- * only the continuations of asynchronous calls. Their results wait for it, so let that executor's own tasks make
- * blocking calls.
+ * only the continuations of asynchronous calls. A result is delivered only when that executor has a free thread, so its
+ * own tasks should make blocking calls instead of waiting for asynchronous ones.
  *
  * <p>An idle bucket expires 10 s after it is full again; {@link Builder#expirationAfterWrite} changes that. If its last
  * calls were concurrent, it may stay up to four times as long and 1.5 s more, which changes no limit. A bucket that needs
@@ -77,7 +79,7 @@ public final class SinkronProxyManager<K> extends AbstractCompareAndSwapBasedPro
     }
 
     /**
-     * Begins a proxy manager.
+     * Returns a builder for a proxy manager that keeps its buckets in the given cache.
      *
      * @param <K> the keys of the buckets
      * @param cache a cache for the buckets alone, without a loader or a writer; its durability applies to them
@@ -113,7 +115,10 @@ public final class SinkronProxyManager<K> extends AbstractCompareAndSwapBasedPro
         }
     }
 
-    /** Ends a call that changes nothing, if this process has a valid copy of the bucket. Such calls need no queue. */
+    /**
+     * Completes a call from the local copy of the bucket, if that copy is valid and the call doesn't change the bucket.
+     * Returns false if the call must be queued instead.
+     */
     private boolean endsWithLocalCopy(K key, BucketCall<?> call) {
         Optional<Batch> unchanged = cache.getIfLocal(key, ReadMode.STRICT)
                 .map(copy -> rules.run(List.of(call), copy.value()))
@@ -140,14 +145,17 @@ public final class SinkronProxyManager<K> extends AbstractCompareAndSwapBasedPro
         }
     }
 
-    /** Only the superclass's {@code execute} calls this. The superclass stays for programs that name it. */
+    /**
+     * Never called, because this class overrides {@code execute}. The class extends the compare-and-swap manager only
+     * for compatibility with programs that refer to that type.
+     */
     @Override
     protected CompareAndSwapOperation beginCompareAndSwapOperation(K key) {
         throw new UnsupportedOperationException(
                 "Sinkron updates buckets with compute(), and does not support compare-and-swap");
     }
 
-    /** Only the superclass's {@code executeAsync} calls this. */
+    /** Never called, because this class overrides {@code executeAsync}. */
     @Override
     protected AsyncCompareAndSwapOperation beginAsyncCompareAndSwapOperation(K key) {
         throw new UnsupportedOperationException(
