@@ -12,8 +12,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The findings by their codes, and the readiness of each service. Each of Sinkron's own codes always has a series, so
- * that 0 differs from missing data. They read the node when they are asked, so they are right for a stopped node too.
+ * Registers gauges for the number of findings (health problems) with each code, and for the readiness of each service.
+ * Each of Sinkron's own codes always has a series, so that 0 can be told from missing data. The gauges query the node
+ * whenever they are read, so they are also correct after the node has stopped.
  */
 @NullMarked
 final class FindingMeters {
@@ -41,7 +42,10 @@ final class FindingMeters {
         }
     }
 
-    /** Whether a finding has the code of a foreign adapter, whose series comes and goes with it. */
+    /**
+     * Whether a finding's code is not one of Sinkron's own, as with a third-party adapter. Such a code has a series
+     * only while the finding exists.
+     */
     static boolean isForeign(Finding finding) {
         return Stream.of(FindingCode.values()).noneMatch(code -> code.matches(finding));
     }

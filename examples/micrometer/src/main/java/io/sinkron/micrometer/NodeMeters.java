@@ -9,7 +9,7 @@ import io.sinkron.cluster.NodeStatus;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.NullMarked;
 
-/** The gauges and counters without tags. Each reads the node when it is asked. */
+/** Registers the node's gauges and counters that have no tags. Each meter queries the node whenever it is read. */
 @NullMarked
 final class NodeMeters {
     private final Sinkron node;

@@ -24,15 +24,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** The meters that come and go with members, queues, caches, jobs and kinds of refusals. Thread-safe. */
+/**
+ * The meters whose tags name a member, queue, cache, job or error code. Each {@link #update} registers meters for new
+ * tag values, and removes the meters whose subjects no longer exist. Thread-safe.
+ */
 @NullMarked
 final class TaggedMeters {
-    /** Further queues are counted together. */
+    /** The maximum number of queues with meters of their own. All further queues share one set of meters. */
     private static final int MAX_QUEUES = 100;
 
     private static final String OTHER_QUEUES = "(others)";
 
-    /** Smaller caches have no meters. */
+    /** The maximum number of caches with meters. Only the largest caches get them. */
     private static final int MAX_CACHES = 100;
 
     private static final Family MESSAGES =
@@ -96,7 +99,10 @@ final class TaggedMeters {
         addMissing(registry, registered.computeIfAbsent(registry, first -> new HashMap<>()));
     }
 
-    /** Keeps the meters that are still there, so that a scrape at the same time misses none. */
+    /**
+     * Reads the current values, and adds and removes meters to match. A meter that is still needed stays registered
+     * throughout, so that a concurrent scrape doesn't miss it.
+     */
     synchronized void update(Sinkron node, List<QueueStatus> owned, Stream<JobStatus> jobs) {
         Map<Series, Double> read = read(node, owned);
         jobs.forEach(job -> add(read, job));
@@ -174,7 +180,8 @@ final class TaggedMeters {
             add(read, MESSAGES.with("queue", queue, "state", "in_flight"), stats.inFlight());
             add(read, DEAD.with("queue", queue), stats.dead());
             read.merge(AGE.with("queue", queue), stats.oldest().toMillis() / 1_000.0, Math::max);
-            // The sum of the other queues' counters would fall when one is deleted, which looks like a restart.
+            // The queues beyond the limit get no counters. Their sum would fall when one of them is deleted, and
+            // monitoring systems interpret a falling counter as a restart.
             if (i < MAX_QUEUES) {
                 add(read, ENQUEUED.with("queue", queue), stats.enqueued());
                 add(read, ACKED.with("queue", queue), stats.acked());

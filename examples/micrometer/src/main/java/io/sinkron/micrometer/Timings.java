@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 import java.util.stream.DoubleStream;
 import org.jspecify.annotations.NullMarked;
 
-/** The meters of durations. */
+/** Registers the timers for lock waits, lock holds and log writes. In a Prometheus registry, they are histograms. */
 @NullMarked
 final class Timings {
     private static final boolean HAS_PROMETHEUS = hasClass("io.micrometer.prometheusmetrics.PrometheusMeterRegistry");
@@ -60,7 +60,10 @@ final class Timings {
         }
     }
 
-    /** Writes histograms from existing counts, which Micrometer doesn't support. Loaded only beside Prometheus. */
+    /**
+     * Publishes the node's bucket counts directly to Prometheus, because Micrometer can't build a histogram from
+     * existing counts. This class is loaded only if the Prometheus registry is on the class path.
+     */
     private static final class Histograms {
         private static final double NANOS = 1e9;
         private static final double[] BOUNDS = DoubleStream.concat(
@@ -68,7 +71,10 @@ final class Timings {
                         DoubleStream.of(Double.POSITIVE_INFINITY))
                 .toArray();
 
-        /** The timer has passed the registry's filters, so the histogram takes its name and its common tags. */
+        /**
+         * Replaces a timer with a histogram, if the registry is a Prometheus registry. The histogram copies the timer's
+         * name and tags, because the registry's filters and common tags have already been applied to those.
+         */
         static void replace(FunctionTimer timer, MeterRegistry registry, String help, Supplier<Timing> timing) {
             if (!(registry instanceof PrometheusMeterRegistry prometheus)) {
                 return;
