@@ -15,8 +15,8 @@ import org.jspecify.annotations.NullMarked;
  * Runs statements on connections that it borrows briefly. Each statement commits on its own, so a process that pauses
  * holds no lock in the database.
  *
- * @param timeoutSeconds when the database cancels a statement; 0 keeps the connection's own timeouts. A connection that
- *     stays silent is given up after one and a half times as long
+ * @param timeoutSeconds the time after which the database cancels a statement; 0 keeps the connection's own timeouts. A
+ *     connection that doesn't answer at all is abandoned after one and a half times as long
  */
 @NullMarked
 record Database(DataSource source, int timeoutSeconds) {
@@ -61,7 +61,7 @@ record Database(DataSource source, int timeoutSeconds) {
         return borrow(Location::of);
     }
 
-    /** Runs a script of the jar, and returns how many rows its last statement has changed. */
+    /** Runs an SQL script that is bundled in the jar, and returns how many rows its last statement has changed. */
     long runScript(String name, Function<String, String> edit) throws SQLException {
         return borrow((connection, dialect) -> {
             try (Statement statement = connection.createStatement()) {
@@ -114,7 +114,7 @@ record Database(DataSource source, int timeoutSeconds) {
                 type.getMethod("setPrepareThreshold", int.class).invoke(statement.unwrap(type), 0);
             }
         } catch (ReflectiveOperationException anotherDriver) {
-            // The statement works with any plan.
+            // Another driver is in use. The setting is only an optimization, so the statement runs without it.
         }
     }
 
@@ -149,7 +149,10 @@ record Database(DataSource source, int timeoutSeconds) {
         return () -> connection.setAutoCommit(before);
     }
 
-    /** A dirty read would send the message of a transaction that may roll back. PostgreSQL has no dirty reads. */
+    /**
+     * Raises the isolation level to READ COMMITTED if it is lower, because a dirty read could send the message of a
+     * transaction that later rolls back. PostgreSQL never makes dirty reads.
+     */
     private static Undo preventDirtyReads(Connection connection, Dialect dialect) throws SQLException {
         if (dialect == Dialect.POSTGRESQL
                 || connection.getTransactionIsolation() != Connection.TRANSACTION_READ_UNCOMMITTED) {

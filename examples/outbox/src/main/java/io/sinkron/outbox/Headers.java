@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
-/** The headers that the outbox sets, and the stored form of all others. */
+/**
+ * Adds the outbox's two headers to a message, and converts the application's headers to and from the URL-encoded text
+ * that is stored in the table.
+ */
 @NullMarked
 final class Headers {
     static final String BUSINESS_KEY = "idempotency-key";

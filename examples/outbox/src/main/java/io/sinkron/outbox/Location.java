@@ -20,13 +20,19 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 record Location(String url, String server, String table, String description) {
-    /** The SQL states of PostgreSQL, of MySQL and MariaDB, and H2's additional two. */
+    /**
+     * The SQL states of PostgreSQL, of MySQL and MariaDB, and two more of H2, which all mean that a table doesn't
+     * exist.
+     */
     private static final Set<String> MISSING_TABLE = Set.of("42P01", "42S02", "42S03", "42S04");
 
-    /** Makes one round trip, which reads no table and works even if the outbox doesn't exist. */
+    /**
+     * Asks the database for a connection's location. This takes one round trip, which reads no table and works even if
+     * the outbox doesn't exist.
+     */
     static Location of(Connection connection, Dialect dialect) throws SQLException {
         String query = switch (dialect) {
-            // Different search paths can lead to the same table.
+            // The table is identified by its oid, because different search paths can lead to the same table.
             case POSTGRESQL -> """
                     SELECT extract(epoch FROM pg_postmaster_start_time()), current_database(),
                         to_regclass('sinkron_outbox')::oid, array_to_string(current_schemas(false), ', ')""";
@@ -50,7 +56,10 @@ record Location(String url, String server, String table, String description) {
         return Objects.toString(connection.getMetaData().getURL());
     }
 
-    /** A server can have several URLs, and a proxy behind one URL can pass a query to a read replica. */
+    /**
+     * Whether both locations refer to the same table. Either the URL or the server may differ, because a server can
+     * have several URLs, and a proxy behind one URL can pass a query to a read replica.
+     */
     boolean isSameOutbox(@Nullable Location other) {
         return other != null && table.equals(other.table) && (url.equals(other.url) || server.equals(other.server));
     }
@@ -59,7 +68,10 @@ record Location(String url, String server, String table, String description) {
         return MISSING_TABLE.contains(String.valueOf(failure.getSQLState()));
     }
 
-    /** Adds the remedy to the driver's error. The result has no cause, because many logs show only the root cause. */
+    /**
+     * Returns an exception that says how to fix a missing table. The driver's error is attached as a suppressed
+     * exception instead of the cause, because many logs show only the root cause.
+     */
     static SQLException explain(SQLException missingTable, @Nullable Location searched) {
         SQLException explained = new SQLSyntaxErrorException(
                 "The outbox's tables are missing from " + Objects.toString(searched, "the connection's default schema")

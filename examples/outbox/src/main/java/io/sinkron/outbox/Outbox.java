@@ -128,7 +128,7 @@ public final class Outbox {
     }
 
     /**
-     * Starts a relay with another retention. Give all relays of a database the same one.
+     * Starts a relay that keeps sent rows for the given time. Use the same retention for all relays of a database.
      *
      * @param node a member or a client
      * @param database a connection pool
@@ -161,7 +161,7 @@ public final class Outbox {
     }
 
     /**
-     * Counts the unsent messages. The cost grows with their number, but not with that of the sent rows.
+     * Counts the unsent messages. The cost grows with their number, but not with the number of sent rows.
      *
      * @param database the database
      * @return the current status
@@ -193,8 +193,8 @@ public final class Outbox {
      * group. The script {@code io/sinkron/outbox/resend-DATABASE.sql} in the jar does the same. It is one {@code UPDATE}
      * without a timeout of its own. In MySQL and MariaDB, it blocks inserts into the outbox while it runs.
      *
-     * <p>If several of these rows have the same deduplication id of yours, only the first is delivered, however far
-     * apart they were added. So never reuse an id for another event, and set it as the business key too.
+     * <p>If several of these rows have the same deduplication id that you have set, only the first is delivered,
+     * however far apart they were added. So never reuse an id for another event, and set it as the business key too.
      *
      * <p>This is only one step of a restore; see "After a restore" in {@code docs/backup.md}. In particular, give the
      * queues a {@code maxBytes} first, because a large resend can fill the cluster.

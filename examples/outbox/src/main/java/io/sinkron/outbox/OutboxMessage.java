@@ -20,7 +20,8 @@ public record OutboxMessage(String queue, Message<Bytes> message) {
     private static final String LONGEST_ID = "x".repeat(Limits.MAX_ID_BYTES);
 
     /**
-     * Checks the message. The outbox's two headers count towards its limits, so it can have 30 others.
+     * Checks the message. The two headers that the outbox adds count towards the message's limits, so the message can
+     * have at most 30 other headers.
      *
      * @param queue the queue's name
      * @param message the body and its options

@@ -31,7 +31,8 @@ public final class OutboxMetrics implements MeterBinder {
      * Creates the meters of a relay.
      *
      * @param relay the relay
-     * @param tags names and values in turn, which tell several outboxes apart, such as {@code "database", "sales"}
+     * @param tags alternating tag names and values that tell several outboxes apart, such as
+     *     {@code "database", "sales"}
      */
     public OutboxMetrics(OutboxRelay relay, String... tags) {
         this.relay = Objects.requireNonNull(relay, "relay");

@@ -9,8 +9,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the senders of this process which outbox a running relay reads. The relay finds that out on request, and on its
- * own thread: on a sender's thread, a routing data source would choose the sender's tenant.
+ * Lets the senders of this process check that a running relay reads the outbox table that they write to. Each relay has
+ * one instance, and looks up its own {@link Location} when a sender asks. It does so on the relay's thread, because on
+ * a sender's thread a routing data source would select the sender's tenant.
  */
 @NullMarked
 final class RelayLocation {
@@ -20,12 +21,15 @@ final class RelayLocation {
     private volatile @Nullable Location last;
     private boolean hasStopped;
 
-    /** Runs an action if no relay reads an outbox. It doesn't block, and does nothing if a relay can't answer. */
+    /**
+     * Runs an action if relays are running in this process, but none of them reads the given outbox. Doesn't block, and
+     * does nothing if a relay fails to look up its location.
+     */
     static void ifUnread(Location written, Runnable action) {
         if (isRead(written)) {
             return;
         }
-        // The last answers may predate a migration or a restart of the database.
+        // Ask the relays again, because their last locations may predate a migration or a restart of the database.
         CompletableFuture<?>[] answers =
                 RUNNING.stream().map(RelayLocation::ask).toArray(CompletableFuture<?>[]::new);
         var unused = CompletableFuture.allOf(answers).thenRun(() -> {
@@ -51,14 +55,14 @@ final class RelayLocation {
         }
     }
 
-    /** Leaves an open request to the other relays. */
+    /** Unregisters this relay and completes its pending request, so that the other relays' answers decide the check. */
     synchronized void stop() {
         hasStopped = true;
         RUNNING.remove(this);
         ask().complete(true);
     }
 
-    /** Answers the open request, if there is one. A failure drops it. */
+    /** Looks up this relay's location if a sender has asked for it. If that fails, the request is never answered. */
     void answer(Database database) throws SQLException {
         CompletableFuture<Boolean> open = request.getAndSet(null);
         if (open != null) {

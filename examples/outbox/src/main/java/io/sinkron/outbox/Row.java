@@ -10,8 +10,8 @@ import java.util.HexFormat;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A row with its content. The message that a row becomes is part of the stored format: during an upgrade, relays of two
- * releases must give it the same deduplication id.
+ * A row of the outbox table, including its content. The conversion of a row to a message is part of the stored format:
+ * during an upgrade, relays of two releases must give the same row the same deduplication id.
  *
  * @param stored the body and the options, without headers
  * @param age the time since the insert, by the database's clock

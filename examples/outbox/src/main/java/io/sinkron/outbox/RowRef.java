@@ -2,10 +2,13 @@ package io.sinkron.outbox;
 
 import org.jspecify.annotations.NullMarked;
 
-/** A waiting row without its content, as one poll has seen it. */
+/** Identifies a waiting row of the outbox table, as a poll of the relay has found it. It omits the row's content. */
 @NullMarked
 record RowRef(long id, String key, String resendToken, String queue, int sizeBytes) {
-    /** Differs from the row's current version after a resend, and after a restored database has reused the id. */
+    /**
+     * Returns a value with which later statements check that the row is unchanged. A resend changes the value, and so
+     * does a restored database that reuses the id for another row.
+     */
     String version() {
         return key + resendToken;
     }

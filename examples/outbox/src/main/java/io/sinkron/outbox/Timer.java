@@ -3,7 +3,7 @@ package io.sinkron.outbox;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
-/** Tells when something is due again. A new timer is due. */
+/** Tracks when a periodic task of the relay is next due. A new timer is due immediately. */
 @NullMarked
 final class Timer {
     private long dueNanos = System.nanoTime();
