@@ -34,9 +34,9 @@ import org.springframework.util.ClassUtils;
 /**
  * The cache provider that Spring Boot would choose for an application, such as Caffeine or Redis.
  *
- * <p>Spring Boot skips its cache configuration when it sees Sinkron's manager. This class reads that configuration into
- * a registry of its own, which creates no bean. So the starter needs no copy of Spring Boot's rules, and names none of
- * the classes that differ between its lines.
+ * <p>Spring Boot skips its cache configuration when it sees Sinkron's manager. This class evaluates that configuration
+ * in a separate bean registry, without creating any bean. The starter therefore needn't duplicate Spring Boot's rules,
+ * or link to classes that differ between Spring Boot 3 and 4.
  */
 @NullMarked
 final class BootProvider {
@@ -71,7 +71,8 @@ final class BootProvider {
      * application must define no cache manager at this moment.
      */
     static Optional<BootProvider> find(ConfigurableApplicationContext context) {
-        // The report lacks a configuration that the application has excluded, or has never imported.
+        // The condition report lists Boot's cache configuration only if the application imports it and doesn't exclude
+        // it.
         Set<String> considered = ConditionEvaluationReport.get(context.getBeanFactory())
                 .getConditionAndOutcomesBySource()
                 .keySet();
@@ -98,7 +99,10 @@ final class BootProvider {
                 .map(manager -> new BootProvider(application, definitions, bootPackage, manager));
     }
 
-    /** Spring Boot doesn't know the type {@code sinkron}, and would choose no provider beside it. */
+    /**
+     * Returns a copy of the environment with an empty {@code spring.cache.type}. Spring Boot doesn't know the type
+     * {@code sinkron}, and would choose no provider if that type were set.
+     */
     private static ConfigurableEnvironment withoutType(ConfigurableEnvironment environment) {
         ConfigurableEnvironment copy = new AbstractEnvironment() {};
         copy.getPropertySources().addFirst(new MapPropertySource("sinkronCacheType", Map.of(TYPE, "")));
@@ -118,7 +122,7 @@ final class BootProvider {
         return SHARED.contains(name());
     }
 
-    /** Returns the names of the application's beans that the provider's caches would be made from. */
+    /** Returns the names of the application's beans that would configure the provider's caches, such as customizers. */
     List<String> settingBeans() {
         List<String> names = new ArrayList<>();
         for (ResolvableType parameter : parameters()) {
@@ -139,8 +143,8 @@ final class BootProvider {
     }
 
     /**
-     * Returns the names of the beans that connect a shared provider to its servers. Spring Boot makes a connection to
-     * Redis for its class path alone, so that one is left out.
+     * Returns the names of the beans that connect a shared provider to its servers. Spring Boot's own Redis connection
+     * is left out, because Spring Boot defines it whenever a Redis client is on the class path.
      */
     List<String> connectionBeans() {
         return parameters().stream()
@@ -151,7 +155,9 @@ final class BootProvider {
                 .toList();
     }
 
-    /** Returns what the provider's bean methods ask for, without the arguments that every application has. */
+    /**
+     * Returns the parameter types of the provider's bean methods, except for the types that every application supplies.
+     */
     private List<ResolvableType> parameters() {
         List<ResolvableType> parameters = new ArrayList<>();
         for (Method method : configuration.getDeclaredMethods()) {
@@ -193,7 +199,7 @@ final class BootProvider {
         return ClassUtils.resolveClassName(name, application.getBeanClassLoader());
     }
 
-    /** Gives the application all beans that it would have without the starter. */
+    /** Registers the provider's beans, including its cache manager, as Spring Boot would without the starter. */
     void install(BeanDefinitionRegistry registry) {
         for (String name : definitions.getBeanDefinitionNames()) {
             if (!registry.containsBeanDefinition(name)) {
@@ -203,9 +209,9 @@ final class BootProvider {
     }
 
     /**
-     * Gives the application the provider's other beans, such as the JCache manager. Each is created only if something
-     * asks for it. The post-processor that makes JPA wait for the cache manager is left out, because the node's own
-     * configuration may come from the database.
+     * Registers the provider's beans other than its Spring cache manager, such as the JCache manager. Each is created
+     * only if something asks for it. The post-processor that makes JPA wait for the cache manager is left out, because
+     * the node's own configuration may come from the database.
      */
     void installBesideSinkron(BeanDefinitionRegistry registry) {
         List<String> processors = List.of(definitions.getBeanNamesForType(BeanFactoryPostProcessor.class, true, false));

@@ -5,9 +5,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key of one of Spring's caches. Its text names the entry in the cluster. Different keys may have the same text,
- * because a {@code toString()} needn't show every field. So an entry also stores a digest of its key's fields, and a
- * hit compares it.
+ * A key of one of Spring's caches. Its text, which {@link KeyText} writes, is the key of the entry in the cluster.
+ * Different keys may have the same text, because a {@code toString()} needn't show every field. So an entry also stores
+ * a digest of its key's fields, and a hit compares it.
  *
  * @param fields that digest, or {@link #NO_FIELDS} if the text alone tells this key from all others
  */
@@ -28,7 +28,10 @@ record CacheKey(String text, long fields) {
         return new CacheKey(text, ByteBuffer.wrap(KeyText.digest(exact)).getLong() | 1);
     }
 
-    /** Gives a text to the parts that have none, and notes whether the key's text may leave something out. */
+    /**
+     * Describes the parts of a key that lack a {@code toString()}, and records whether the key's text may omit some
+     * state.
+     */
     private static final class Texts implements KeyText.Parts {
         private boolean isComplete = true;
 

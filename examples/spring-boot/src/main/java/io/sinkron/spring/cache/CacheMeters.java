@@ -6,14 +6,14 @@ import io.micrometer.core.instrument.binder.cache.CacheMeterBinder;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.NullMarked;
 
-/** Spring's meters of one cache, with the tags that Spring Boot gives those of other caches. */
+/** Micrometer's standard cache meters for one cache, with the tags that Spring Boot uses for other providers. */
 @NullMarked
 public final class CacheMeters extends CacheMeterBinder<SinkronCache> {
     private CacheMeters(SinkronCache cache) {
         super(cache, cache.getName(), Tags.of("cache.manager", "cacheManager", "name", cache.getName()));
     }
 
-    /** Registers the meters of each cache of a manager, also of those that open later. */
+    /** Registers the meters of each cache of a manager, including the caches that open later. */
     public static void bind(SinkronCacheManager manager, MeterRegistry registry) {
         manager.observe(cache -> new CacheMeters(cache).bindTo(registry));
     }
@@ -50,6 +50,6 @@ public final class CacheMeters extends CacheMeterBinder<SinkronCache> {
 
     @Override
     protected void bindImplementationSpecificMetrics(MeterRegistry registry) {
-        // The node's own meters have the rest.
+        // There are none here, because the node's own meters cover the implementation.
     }
 }

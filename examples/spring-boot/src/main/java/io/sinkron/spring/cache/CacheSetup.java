@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param config the options of the coherent cache behind it
  * @param type the class of the values, if the application has named one
- * @param areValuesLocal whether all values stay in their process
+ * @param areValuesLocal whether values are never shared as JSON, and stay in the process that has loaded or put them
  * @param isTransactionAware whether a transaction's writes wait for its commit
- * @param loadTimeout the longest load of {@code sync = true}, if the application has set one
- * @param version the version of the methods' results; empty for none
+ * @param loadTimeout the time limit for a load with {@code sync = true}; null if the application has set none
+ * @param version the cache's option {@code version}, which separates incompatible method results; empty for none
  */
 @NullMarked
 public record CacheSetup(
@@ -27,8 +27,8 @@ public record CacheSetup(
         String version) {
 
     /**
-     * Returns the name of the coherent cache behind one of Spring's. Spring permits any name. If the cluster doesn't,
-     * the name is shortened to its end, which usually tells most, and a digest.
+     * Returns the name that a Spring cache has in the cluster. Spring permits any name. A name that the cluster would
+     * refuse is replaced by its last characters, which are usually the most informative, and a digest.
      */
     public static String storedName(String name) {
         try {

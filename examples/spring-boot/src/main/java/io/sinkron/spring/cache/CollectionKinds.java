@@ -31,14 +31,14 @@ import org.springframework.util.Assert;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Keeps the classes of the JDK's collections, which JSON loses: {@code List.of(…)} would come back as a mutable
+ * Preserves the classes of the JDK's collections, which JSON loses: {@code List.of(…)} would come back as a mutable
  * {@code ArrayList}. A <i>kind</i> is a number from 0 to 15 for one of these classes. The writer lists the kinds of a
  * value's collections, and the reader walks the decoded value in the same order. The numbers are a stored format.
  */
 @NullMarked
 @SuppressWarnings("JdkObsolete") // an application's value may have a LinkedList
 final class CollectionKinds {
-    /** Leaves a collection as it was decoded. */
+    /** The kind of a collection that stays as the codec has decoded it. */
     static final int AS_DECODED = 0;
 
     /** The kind of {@code List.of}. */
@@ -98,7 +98,10 @@ final class CollectionKinds {
 
     private CollectionKinds() {}
 
-    /** Returns whether the class holds its elements itself. A view may stand in front of a lazy collection. */
+    /**
+     * Returns whether this is a JDK collection that stores its own elements. Views don't qualify, because they may wrap
+     * a lazily loaded collection.
+     */
     static boolean isKnown(Class<?> type) {
         return KINDS.containsKey(type)
                 || type == ConcurrentHashMap.class
@@ -115,7 +118,10 @@ final class CollectionKinds {
         return KINDS.containsKey(type) && outer != null && outer != Arrays.class;
     }
 
-    /** Returns the kinds of the collections in plain data, without the last ones that stay as decoded. */
+    /**
+     * Returns the kinds of the collections in a value that is {@link PlainData}, without trailing {@link #AS_DECODED}
+     * kinds.
+     */
     static List<Integer> of(Object value) {
         List<Integer> kinds = new ArrayList<>();
         collect(value, kinds);
@@ -137,7 +143,7 @@ final class CollectionKinds {
         return kind == STREAMED_LIST && !permitsNull((List<?>) collection) ? NULL_FREE_LIST : kind;
     }
 
-    /** Returns the function that gives a new collection or map the kind of this one. */
+    /** Returns a function that converts a new collection or map to the same kind as the given one. */
     static Function<Object, Object> makerOf(Object collection) {
         return MAKERS.get(kindOf(collection));
     }
@@ -151,7 +157,9 @@ final class CollectionKinds {
         }
     }
 
-    /** Gives the collections of a value that was just decoded their kinds. May change the value, or replace it. */
+    /**
+     * Converts the collections in a newly decoded value to the given kinds. May modify the value, or return a new one.
+     */
     static @Nullable Object restore(@Nullable Object decoded, Iterator<Integer> kinds)
             throws ReflectiveOperationException {
         if (decoded == null || !kinds.hasNext()) {
@@ -167,7 +175,10 @@ final class CollectionKinds {
         return MAKERS.get(kind).apply(isChanged ? withChildren(decoded, children) : decoded);
     }
 
-    /** Leaves out the elements of sets, whose order may differ from process to process. */
+    /**
+     * Returns the parts of a value to visit. The elements of sets are omitted, because their order may differ between
+     * processes.
+     */
     private static List<@Nullable Object> children(@Nullable Object value) {
         List<@Nullable Object> children = new ArrayList<>();
         if (value instanceof List<?> list) {
@@ -221,7 +232,7 @@ final class CollectionKinds {
         return (Collection<?>) decoded;
     }
 
-    /** Adds one entry at a time, as most programs do, so that a hash table gets the same size and order. */
+    /** Adds one entry at a time, as most programs do, so that a hash table gets the original's capacity and order. */
     private static Map<Object, Object> refill(Map<Object, Object> empty, Map<?, ?> decoded) {
         decoded.forEach(empty::put);
         return empty;

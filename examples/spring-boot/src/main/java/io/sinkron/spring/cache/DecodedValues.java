@@ -15,8 +15,9 @@ import org.springframework.cache.Cache;
 import org.springframework.cache.support.SimpleValueWrapper;
 
 /**
- * Spares hits from decoding a value again. A kept value is used only while its entry has the same bytes, so it is never
- * older than the entry. The oldest values leave first. Thread-safe, and a hit takes no lock.
+ * Remembers decoded values, so that a cache hit needn't decode the same JSON again. A value is used only while its
+ * cache entry still has the same bytes, so it is never staler than the entry. When a limit is reached, the oldest
+ * values are dropped first. Thread-safe, and a hit takes no lock.
  */
 @NullMarked
 final class DecodedValues {
@@ -45,7 +46,7 @@ final class DecodedValues {
         this.maxBytes = maxBytes;
     }
 
-    /** Returns the value that these bytes have given as this type, or null if it isn't kept. */
+    /** Returns the value that was decoded from these bytes as this type, or null if none is kept. */
     @SuppressWarnings("ReferenceEquality") // a copy returns the same object until its entry changes
     Cache.@Nullable ValueWrapper find(Object key, Bytes stored, @Nullable Type type) {
         Decoded decoded = values.get(key);
@@ -65,7 +66,7 @@ final class DecodedValues {
      * Keeps a value if it is immutable throughout. An {@code ArrayList} of such values is kept too, and each hit gets a
      * list of its own with the same elements. The value counts at the size of its JSON.
      *
-     * @return whether the value is of such a kind
+     * @return whether the value qualified, and was kept
      */
     boolean offer(String key, Bytes stored, Type type, Object value) {
         if (value.getClass() == ArrayList.class && ((List<?>) value).stream().allMatch(PlainData::isImmutable)) {
@@ -83,7 +84,7 @@ final class DecodedValues {
         return maxBytes - bytes;
     }
 
-    /** Keeps the source of the values for an entry's hits. */
+    /** Keeps a supplier that produces the value for each hit on an entry with these bytes. */
     synchronized void keep(Object key, Bytes stored, Type type, Supplier<?> hits, long sizeBytes) {
         forget(key);
         values.put(key, new Decoded(stored, type, hits, sizeBytes));

@@ -22,8 +22,9 @@ import org.springframework.util.Assert;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The rules for <i>direct</i> calls, which the application makes on Spring's {@code Cache} itself. No method stands
- * behind a direct {@code put} that could load the value again. So the value is shared even if JSON changes it.
+ * The rules for <i>direct</i> calls, which the application makes on Spring's {@code Cache} itself. The value of a
+ * direct {@code put} has no annotated method that could load it again. It is therefore shared with other instances even
+ * if it doesn't come back from JSON unchanged.
  */
 @NullMarked
 final class DirectCalls {
@@ -47,9 +48,10 @@ final class DirectCalls {
     }
 
     /**
-     * Checks that writing a value as JSON leaves it as it is.
+     * Checks that writing a value as JSON doesn't modify it.
      *
-     * @return whether the value has objects of the application's classes, which only a typed reader gets back
+     * @return whether the value has objects of the application's classes, which a reader can decode only if it knows
+     *     their type
      * @throws IllegalArgumentException if writing would consume a part of the value, or load a lazy association
      */
     static boolean checkWritable(Object value) {
@@ -85,7 +87,7 @@ final class DirectCalls {
                 || part instanceof Reader;
     }
 
-    /** Hibernate's collections tell whether they are loaded. */
+    /** Whether an object is a proxy, or a Hibernate collection whose {@code wasInitialized} method returns false. */
     private static boolean isLazy(Object part) {
         Method isLoaded = part instanceof Collection || part instanceof Map
                 ? ReflectionUtils.findMethod(part.getClass(), "wasInitialized")

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param json its stored form, or null if the value stays in this process
  * @param isExact whether the value comes back from that JSON the same, class by class and field by field
- * @param copy what came back, if it was the same
+ * @param copy the object that was decoded from the JSON, if it equals the value exactly
  */
 @NullMarked
 record Encoded(
@@ -20,7 +20,10 @@ record Encoded(
         return new Encoded(value, null, false, null);
     }
 
-    /** Returns whether the application has changed the value since it was encoded. Of a local value that is unknown. */
+    /**
+     * Returns whether the application has changed the value since it was encoded. Returns false if the value has no
+     * exact copy to compare it with.
+     */
     boolean isChanged() {
         return isExact && value != null && !PlainData.isSame(value, copy);
     }

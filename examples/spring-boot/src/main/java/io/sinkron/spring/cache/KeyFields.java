@@ -23,9 +23,9 @@ import org.springframework.util.ReflectionUtils;
 /**
  * Describes a part of a key by its fields, where its {@code toString()} is missing or may leave something out.
  *
- * <p>Equal keys must get the same description, or an eviction would miss its entry. So of a class with {@code equals},
- * only the fields count that this method compares. They are found by trying: a field doesn't count if a copy of the
- * object without that field is still equal to the object.
+ * <p>Equal keys must get the same description, or an eviction would miss its entry. So if a class overrides
+ * {@code equals}, only the fields that this method compares are described. They are found by experiment: a field
+ * doesn't count if a copy of the object without that field is still equal to the object.
  */
 @NullMarked
 final class KeyFields implements KeyText.Parts {
@@ -53,7 +53,10 @@ final class KeyFields implements KeyText.Parts {
         this.isExact = isExact;
     }
 
-    /** Returns whether an object that isn't equal to this one may have the same usual text. */
+    /**
+     * Returns whether this object's text from {@link KeyText} may omit some state, so that an unequal object could have
+     * the same text.
+     */
     static boolean hidesState(Object part) {
         if (part instanceof String
                 || part instanceof Long
@@ -69,20 +72,23 @@ final class KeyFields implements KeyText.Parts {
                 || KeyText.isWithoutText(part);
     }
 
-    /** The text of a date has its milliseconds. The class is named as a text, because a runtime may lack java.sql. */
+    /**
+     * Whether this is a {@code Timestamp} with a fraction of a millisecond, which a date's key text omits. The class is
+     * compared by name, because the runtime may lack the module java.sql.
+     */
     private static boolean hasNanoseconds(Object part) {
         return part instanceof Date date
                 && part.getClass().getName().equals("java.sql.Timestamp")
                 && !date.toInstant().truncatedTo(ChronoUnit.MILLIS).equals(date.toInstant());
     }
 
-    /** Returns a description that equal objects have in every process. Other objects may have it too. */
+    /** Returns a description that is the same for equal objects in every process. Unequal objects may share it too. */
     static String portable(Object part) {
         String described = tryToDescribe(part, false);
         return described != null ? described : part.getClass().getName();
     }
 
-    /** Returns a description that no object with other content has. It may be valid in this process only. */
+    /** Returns a description that differs for objects with different content. It may be valid in this process only. */
     static String exact(Object part) {
         boolean isOnlyItself = !HAS_EQUALS.get(part.getClass()) && KeyText.isWithoutText(part);
         String described = isOnlyItself ? null : tryToDescribe(part, true);

@@ -27,7 +27,7 @@ import org.springframework.util.ObjectUtils;
  */
 @NullMarked
 public final class KeyText {
-    /** Leaves room for a cache's name within the name of a lock. */
+    /** The maximum length of a key's text, in bytes of UTF-8. A longer text is replaced by its digest. */
     private static final int MAX_BYTES = 400;
 
     private static final Field PARAMETERS = ValueFields.named(SimpleKey.class, "params");
@@ -39,7 +39,7 @@ public final class KeyText {
         }
     };
 
-    /** Writes some parts of a key in another way than the usual one. */
+    /** Lets the caller override the text of individual parts of a key. */
     public interface Parts {
         /** Returns the text of a part, or null for its usual text. */
         @Nullable
@@ -69,7 +69,9 @@ public final class KeyText {
         return new KeyText(special).text(key);
     }
 
-    /** Returns whether an object has no text but its identity, which differs from process to process. */
+    /**
+     * Returns whether an object has only the default {@code toString()}, whose result differs from process to process.
+     */
     public static boolean isWithoutText(Object part) {
         return !HAS_TO_STRING.get(part.getClass())
                 && !(isContainer(part) || part instanceof Number || part instanceof CharSequence);
@@ -99,7 +101,7 @@ public final class KeyText {
         } else if (key instanceof Date date) {
             return "Date(" + date.getTime() + ")";
         } else if (key instanceof SimpleKey) {
-            // Its own text is the same for ("a, b", "c") and ("a", "b, c").
+            // SimpleKey.toString() is ambiguous: it is the same for ("a, b", "c") and ("a", "b, c").
             return "SimpleKey" + text(ValueFields.read(PARAMETERS, key));
         } else if (key instanceof Optional<?> optional) {
             return "Optional" + list(optional.stream().map(this::text));
@@ -120,7 +122,10 @@ public final class KeyText {
         return key.getClass().getName() + quoted(String.valueOf(key.toString()));
     }
 
-    /** Uses no stream, because every hit of a method with several arguments comes here. */
+    /**
+     * Returns the text of a list. It avoids streams for speed, because it runs on every hit of a method with several
+     * arguments.
+     */
     private String elements(Collection<?> parts) {
         StringBuilder text = new StringBuilder("[");
         String separator = "";
@@ -139,7 +144,9 @@ public final class KeyText {
         return parts.collect(Collectors.joining(",", "[", "]"));
     }
 
-    /** A text that was cut within a character, such as an emoji, can't be written as UTF-8. */
+    /**
+     * Whether a text can be encoded as UTF-8. It can't if it was cut within a surrogate pair, such as that of an emoji.
+     */
     private static boolean isUnicode(String text) {
         for (int i = 0; i < text.length(); i++) {
             if (Character.isSurrogate(text.charAt(i))) {

@@ -10,14 +10,17 @@ import org.springframework.cache.Cache;
 import org.springframework.util.ConcurrentLruCache;
 
 /**
- * The values of one cache that stay in this process. Each object is valid while its key's entry in the cluster has the
- * same <i>basis</i>, which is the entry's version. A <i>token</i> is an entry that names its basis instead, so that the
- * basis survives when a load's mark becomes the token, and when a read renews the token. An entry for
- * direct reads names its basis too. Thread-safe.
+ * Holds the values of one cache that stay in this process, because they can't be shared exactly as JSON. Thread-safe.
+ *
+ * <p>Evictions by other instances must still invalidate these objects. Each object is therefore stored with a number,
+ * its <i>basis</i>, and is valid only while the key's entry in the cluster has the same basis. By default, an entry's
+ * basis is its version. A <i>token</i> is an entry that contains only a basis. It keeps the objects valid although the
+ * version changes, as when the token replaces the placeholder of a load, or a read renews the token. A
+ * {@link StoredJson} entry can also state its basis, in its header.
  */
 @NullMarked
 final class LocalObjects {
-    /** Begins no JSON, so release 0.2.0 counts a token as absent. */
+    /** The first byte of a token. No JSON begins with it, so release 0.2.0 treats a token as a missing entry. */
     private static final byte TOKEN = '!';
 
     private static final int TOKEN_BYTES = 1 + Long.BYTES;
@@ -59,7 +62,7 @@ final class LocalObjects {
 
     /** Returns the key's object if it is valid for this entry. */
     Cache.@Nullable ValueWrapper find(CacheKey key, CacheEntry<Bytes> entry) {
-        // The map makes a place for each key that it is asked for, and shared values need none.
+        // ConcurrentLruCache.get creates a slot for an absent key, so avoid that call for keys with shared values.
         Kept kept = isToken(entry.value()) || objects.contains(place(key))
                 ? objects.get(place(key)).get()
                 : null;
@@ -74,7 +77,10 @@ final class LocalObjects {
         objects.remove(place(key));
     }
 
-    /** Most keys are told apart by their text, which a hit finds faster than the record around it. */
+    /**
+     * Returns the key to use in the map. That is the text alone if it is unambiguous, because a string is faster to
+     * look up.
+     */
     private static Object place(CacheKey key) {
         return key.fields() == CacheKey.NO_FIELDS ? key.text() : key;
     }

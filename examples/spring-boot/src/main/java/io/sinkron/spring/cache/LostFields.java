@@ -16,11 +16,11 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a field of a value whose content doesn't come back from JSON. Another class of number or collection is no loss,
- * and neither is another time zone.
+ * Finds a field of a value whose content doesn't come back from JSON. A number or a collection that comes back as
+ * another class doesn't count as lost, and neither does a time that comes back in another zone.
  *
- * <p>The search serves only a warning, so it takes a sample of a large value. It enters only what JSON has written, and
- * so loads no lazy association.
+ * <p>The search serves only a warning, so it takes a sample of a large value. It descends only into fields that were
+ * written to the JSON, and so loads no lazy association.
  */
 @NullMarked
 final class LostFields {
@@ -39,8 +39,11 @@ final class LostFields {
     }
 
     /**
+     * An object that is still to be compared with its copy.
+     *
      * @param copy null for an element of a collection whose order JSON may have changed
-     * @param isInField whether a field's annotations may exclude some of it, so that it must not be written on its own
+     * @param isInField whether the object was reached through a field. It must then not be serialized on its own,
+     *     because the field's annotations may exclude parts of it
      */
     private record Part(Object value, @Nullable Object copy, boolean isInField) {}
 
@@ -101,7 +104,8 @@ final class LostFields {
                 continue;
             }
             Object copied = field.getDeclaringClass().isInstance(copy) ? ValueFields.read(field, copy) : null;
-            // Hidden content may be lazy. PlainData compares its class first, and then doesn't touch it.
+            // A field that JSON omits may be lazily loaded. Comparing it below is safe, because PlainData compares the
+            // classes first, and doesn't touch the content if they differ.
             if (copied == content) {
                 continue;
             }
@@ -130,7 +134,7 @@ final class LostFields {
         return elements != null && elements.isEmpty();
     }
 
-    /** Returns null for a value that is no container. */
+    /** Returns the elements of a collection, map, optional or object array; null for any other value. */
     private static @Nullable Collection<?> elements(Object value) {
         if (value instanceof Map<?, ?> map) {
             return map.values();

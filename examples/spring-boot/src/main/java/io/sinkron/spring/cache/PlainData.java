@@ -30,9 +30,10 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a copy of a value can stand for the value. Plain data consists of the JDK's values and collections,
- * arrays, and objects whose fields have their whole state. It may refer to one object twice, which the copy then has
- * twice. Proxies and lazy collections are recognized by their class, so none of their methods runs.
+ * Decides whether a copy of a value can safely be returned in place of the value. That requires <i>plain data</i>: the
+ * JDK's value classes and collections, arrays, and objects whose whole state is in their own fields. Plain data may
+ * refer to one object twice, in which case the copy has two separate objects. Proxies and lazy collections are
+ * recognized by their class, so none of their methods runs.
  */
 @NullMarked
 final class PlainData {
@@ -62,7 +63,9 @@ final class PlainData {
 
     private static final int UNFINISHED = -1;
 
-    /** How many objects each visited object has, counted as its JSON repeats them. */
+    /**
+     * The number of objects within each visited object. One that is referenced twice counts twice, as it does in JSON.
+     */
     private final IdentityHashMap<Object, Integer> sizes = new IdentityHashMap<>();
 
     /** The copy that each object was last compared with, so that the comparison of a cycle ends. */
@@ -75,7 +78,7 @@ final class PlainData {
     /**
      * Checks a value, and returns whether it has a cycle of references.
      *
-     * @throws IllegalArgumentException with the reason, if the value is no plain data
+     * @throws IllegalArgumentException with the reason, if the value is not plain data
      */
     static boolean check(Object value) {
         PlainData walk = new PlainData();
@@ -114,7 +117,9 @@ final class PlainData {
         return size;
     }
 
-    /** Jackson writes a cycle only if the class tells it how. Otherwise it would write until its stack is full. */
+    /**
+     * Whether a class has the annotations that Jackson needs to write a cycle. Without them, its stack would overflow.
+     */
     private static boolean declaresCycles(Class<?> type) {
         return ValueFields.hasAnnotation(type, "JsonIdentityInfo")
                 || Stream.<AnnotatedElement>concat(ValueFields.of(type).stream(), Stream.of(type.getMethods()))

@@ -25,13 +25,17 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Checks that the constructors and setters that Jackson calls depend only on their arguments and their own object. One
- * that reads a clock, a thread-local variable or a registry must run for each hit. The check reads the bytecode, follows
- * calls that can't be overridden, and refuses whatever it doesn't know. Not thread-safe.
+ * Checks that the constructors and setters that Jackson calls depend only on their arguments and their own object. If
+ * one of them reads a clock, a thread-local variable or a registry, each cache hit must decode its value again instead
+ * of copying a {@link Template}. The check reads the bytecode, follows calls that can't be overridden, and refuses
+ * whatever it doesn't know. Not thread-safe.
  */
 @NullMarked
 final class PureCode {
-    /** The libraries' classes for values and collections. */
+    /**
+     * The value and collection classes of the JDK and Kotlin, whose methods count as pure without a look at their
+     * bytecode.
+     */
     private static final Pattern PURE_CLASSES = Pattern.compile(String.join(
             "|",
             "java/lang/(Object|Record|Enum|String|StringBuilder|Math|Iterable|\\w*Exception)",
@@ -41,7 +45,10 @@ final class PureCode {
             "kotlin/(jvm/internal/Intrinsics|collections/\\w+)",
             "\\[.*"));
 
-    /** Their methods that have other inputs, or whose result a copy can't match: a view, or a map in access order. */
+    /**
+     * The exceptions among the methods of {@link #PURE_CLASSES}. They depend on more than their arguments, or return
+     * something that a copy can't reproduce, such as a view or a map in access order.
+     */
     private static final Pattern IMPURE_METHODS = Pattern.compile(
             "\\.(now|random|shuffle|system|[gs]etDefault|get(Boolean|Integer|Long)\\(Ljava/lang/String|hash|asList)"
                     + "|/(Clock|InstantSource)\\.|<init>\\(IFZ\\)");
@@ -126,7 +133,8 @@ final class PureCode {
             boolean isOfEnum = load(owner).isEnum();
             if (isOfEnum || opcode == Opcodes.GETSTATIC || opcode == Opcodes.PUTSTATIC) {
                 Field field = Objects.requireNonNull(ReflectionUtils.findField(load(owner), name));
-                // An enum may be a singleton that keeps the application's state.
+                // Only an enum's constants and simple fields are safe, because it may be a singleton with mutable
+                // state.
                 boolean isPlain = field.isEnumConstant()
                         || field.isSynthetic()
                         || field.getType().isPrimitive()

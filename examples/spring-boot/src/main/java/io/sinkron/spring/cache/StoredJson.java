@@ -7,19 +7,21 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A shared value in a cache: a header, the value's JSON, and a trailer. Header and trailer are white space with two
- * bits in each character, so every older release reads them as a part of the JSON.
+ * The stored form of a cache value that all instances share: a header, the value's JSON, and a trailer. The header and
+ * the trailer are encoded as white space, with two bits in each character, so every older release reads them as a part
+ * of the JSON.
  *
  * <p>The trailer begins with the fingerprint of the type that the value was written as. The {@linkplain CollectionKinds
  * kinds of its collections} follow. Entries of release 0.2.0 have no trailer.
  *
- * <p>The header has two numbers, and is left out if both are 0. The first is the digest of {@linkplain CacheKey the
- * key's fields}. The second is set in an entry that is <i>for direct reads</i> only, because it may differ from what an
- * annotated method would return. It is the {@linkplain LocalObjects basis} of the local objects that belong to the
- * entry. Such an entry stores its fingerprint inverted, so that the annotations of release 0.3.0 miss it, too.
- * The entries of a cache with a {@linkplain ResultVersion version} have that form as well.
+ * <p>The header has two numbers, and is left out if both are 0. The first is the digest of
+ * {@linkplain CacheKey the key's fields}. The second is the {@linkplain LocalObjects basis}, which ties local objects
+ * to the entry. It is set if the JSON may differ from what an annotated method would return, so that only
+ * {@linkplain DirectCalls direct} reads may use the entry. Such an entry stores its fingerprint inverted, so that the
+ * annotated methods of release 0.3.0 miss it, too. The entries of a cache with a {@linkplain ResultVersion version}
+ * also have that form.
  *
- * @param fingerprint empty for null, and for an entry of release 0.2.0
+ * @param fingerprint a hash of the value's type; empty for a null value, and for an entry of release 0.2.0
  */
 @NullMarked
 record StoredJson(Bytes json, OptionalInt fingerprint, List<Integer> kinds) {
@@ -32,7 +34,10 @@ record StoredJson(Bytes json, OptionalInt fingerprint, List<Integer> kinds) {
     private static final int FINGERPRINT_DIGITS = 16;
     private static final int KIND_DIGITS = 2;
 
-    /** Takes what a codec has written, without the white space at its end. */
+    /**
+     * Creates an instance from a codec's output. Trailing white space is removed, because it would be read as a
+     * trailer.
+     */
     static StoredJson of(byte[] json, int fingerprint, List<Integer> kinds) {
         return new StoredJson(Bytes.slice(json, 0, endOfJson(Bytes.wrap(json))), OptionalInt.of(fingerprint), kinds);
     }

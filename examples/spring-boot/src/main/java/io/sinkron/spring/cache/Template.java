@@ -65,7 +65,10 @@ final class Template implements Supplier<Object> {
         }
     }
 
-    /** Jackson and Hibernate write final fields too, such as a Kotlin {@code val}. Only those of a record are safe. */
+    /**
+     * Whether a part is immutable, so that all copies may share it. Final fields prove that only in a record, because
+     * Jackson and Hibernate overwrite the final fields of other classes, such as a Kotlin {@code val}.
+     */
     private static boolean isShareable(@Nullable Object part) {
         if (part == null || PlainData.isValue(part)) {
             return true;
@@ -146,7 +149,7 @@ final class Template implements Supplier<Object> {
         return MAKERS.get(type);
     }
 
-    /** Adds one element at a time, as Jackson does, so that a hash table gets the same size and order. */
+    /** Adds one element at a time, as Jackson does, so that a hash table gets the original's capacity and order. */
     private static Object fill(Set<@Nullable Object> empty, @Nullable Object[] parts) {
         Collections.addAll(empty, parts);
         return empty;

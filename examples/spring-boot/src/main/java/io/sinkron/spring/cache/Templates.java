@@ -30,7 +30,10 @@ final class Templates {
     private final long maxCounters;
     private final DecodedValues kept;
 
-    /** The decodings of each version of an entry, by a hash. A collision only makes a template earlier or later. */
+    /**
+     * How often each entry was decoded, by a hash of its cache, key and bytes. A collision is harmless, because it only
+     * makes a template appear earlier or later.
+     */
     private final Map<Integer, Integer> counters = new ConcurrentHashMap<>();
 
     private record Key(String cache, String key) {}
@@ -43,12 +46,18 @@ final class Templates {
         kept = new DecodedValues(Integer.MAX_VALUE, budget - budget / 16);
     }
 
-    /** Returns a new copy of the value that these bytes have given as this type, or null if it has no template. */
+    /**
+     * Returns a new copy of the value that was decoded from these bytes as this type, or null if it has no template.
+     */
     Cache.@Nullable ValueWrapper find(String cache, String key, Bytes stored, @Nullable Type type) {
         return kept.find(new Key(cache, key), stored, type);
     }
 
-    /** Counts a {@linkplain JacksonCodec pure} decoding, whose value no caller may have seen yet. */
+    /**
+     * Counts one decoding of an entry, and makes a template once the entry has been decoded often enough. The decoding
+     * must be {@linkplain JacksonCodec pure}, and the application must not have received the value yet, because it
+     * could modify it.
+     */
     void offer(String cache, String key, Bytes stored, Type type, Object value) {
         if (stored.size() > maxTemplateBytes) {
             return;
@@ -60,7 +69,8 @@ final class Templates {
         if (counters.merge(hash, 1, Integer::sum) < (kept.freeBytes() < maxTemplateBytes ? HITS_WHEN_FULL : HITS)) {
             return;
         }
-        // This also keeps concurrent hits from making the same template.
+        // Delay the next attempt, in case no template can be made. This also keeps concurrent hits from making the same
+        // one.
         counters.put(hash, -HITS_AFTER_REFUSAL);
         Template template = Template.of(value);
         if (template != null) {

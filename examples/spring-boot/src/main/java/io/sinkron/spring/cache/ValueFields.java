@@ -74,7 +74,10 @@ final class ValueFields {
         return INSTANCE_FIELDS.get(type);
     }
 
-    /** Returns whether {@link #of} has all the state of a class, so that it inherits none from the JDK. */
+    /**
+     * Returns whether {@link #of} covers all the state of a class, which means that the class inherits no fields from
+     * the JDK.
+     */
     static boolean haveWholeState(Class<?> type) {
         Class<?> base = type;
         while (!isOfJdk(base)) {
@@ -95,7 +98,10 @@ final class ValueFields {
                 .anyMatch(found -> found.annotationType().getSimpleName().equals(simpleName));
     }
 
-    /** Returns whether a static field of the object's own class refers to it, so that programs may use {@code ==}. */
+    /**
+     * Returns whether a static field of the object's own class refers to the object. Programs may compare such a
+     * constant with {@code ==}, so a copy can't replace it.
+     */
     static boolean isConstant(Object value) {
         for (Field field : FIELDS.get(value.getClass())) {
             if (Modifier.isStatic(field.getModifiers())

@@ -16,11 +16,12 @@ import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 
 /**
- * The values that a caller of a cache expects.
+ * The type of value that a caller of a cache expects.
  *
  * @param declared the type that each value must have
  * @param rawClass its class, boxed
- * @param usual the type as which values are written, and entries without a fingerprint are read; null if unknown
+ * @param usual the type that is used to encode values, and to decode entries that don't record their type; null if it
+ *     is unknown
  */
 @NullMarked
 record ValueType(
@@ -34,7 +35,10 @@ record ValueType(
         return new ValueType(OBJECT, Object.class, usual);
     }
 
-    /** Returns the type that a method caches. The configured class goes first if the method may return it. */
+    /**
+     * Returns the type that a method caches. If the method can return the class that is configured for the cache,
+     * values are encoded as that class.
+     */
     static ValueType of(Method method, Class<?> beanClass, @Nullable Class<?> configured) {
         ResolvableType result = cached(returned(method, beanClass));
         Class<?> rawClass = ClassUtils.resolvePrimitiveIfNecessary(result.toClass());
@@ -49,7 +53,10 @@ record ValueType(
                 isConfigured ? configured : rawClass == Object.class ? null : plain);
     }
 
-    /** A suspending function of Kotlin returns {@code Object}, and names its result in its last parameter. */
+    /**
+     * Returns a method's result type. A Kotlin suspending function is compiled to return {@code Object}, so its result
+     * type is taken from its last parameter, the continuation.
+     */
     private static ResolvableType returned(Method method, Class<?> beanClass) {
         boolean isSuspending = KotlinDetector.isSuspendingFunction(method);
         Type type = isSuspending
@@ -59,7 +66,10 @@ record ValueType(
         return isSuspending ? bound(resolved.getGeneric()) : resolved;
     }
 
-    /** Spring caches the contents of an optional or a future, and a list of a stream's elements. */
+    /**
+     * Returns the type that Spring caches for a result: the content of an optional or a future, or a list of the
+     * elements of a reactive stream.
+     */
     private static ResolvableType cached(ResolvableType result) {
         Class<?> type = result.toClass();
         ReactiveAdapter later = ReactiveAdapterRegistry.getSharedInstance().getAdapter(type);
@@ -79,12 +89,15 @@ record ValueType(
         return type;
     }
 
-    /** Returns whether the caller can take this object. */
+    /** Returns whether a value is null or has the class that the caller expects. */
     boolean admits(@Nullable Object value) {
         return value == null || rawClass.isInstance(value);
     }
 
-    /** A cache may hold values of other types than its usual one; these are written as their own class. */
+    /**
+     * Returns the type as which a value is encoded: the usual type if the value is an instance of it, or else its own
+     * class.
+     */
     Type written(Object value) {
         return usual != null && ResolvableType.forType(usual).toClass().isInstance(value) ? usual : value.getClass();
     }

@@ -3,8 +3,8 @@
  * annotations, and any class here may change in any release.
  *
  * <p>{@code ProviderChoice} decides at the start whether Sinkron provides the caches. {@code SinkronCache} is Spring's
- * interface to one cache, and {@code CacheStore} keeps its entries right. {@code CacheKey} and {@code CacheValues} turn
- * keys and values into what the cluster stores. {@code PendingWrites} holds back the writes of a transaction.
+ * interface to one cache, and {@code CacheStore} reads and writes its entries. {@code CacheKey} and {@code CacheValues}
+ * turn keys and values into what the cluster stores. {@code PendingWrites} holds back the writes of a transaction.
  */
 @NullMarked
 package io.sinkron.spring.cache;
