@@ -21,10 +21,12 @@ import reactor.core.publisher.Flux;
 /**
  * Keeps the lock of a suspending function or a {@code Flow} after a cancel, until its coroutines have ended.
  *
- * <p>A cancel ends Reactor's subscription immediately. Spring hides the function's job, and starts each proxied function
- * within it as a further job without a parent. They all inherit this element of their context, which so learns of them.
- * It waits for the first job and for the cancelled ones. A coroutine that was launched in another scope isn't
- * cancelled, and so doesn't keep the lock. Loaded only beside Kotlin. Thread-safe.
+ * <p>A cancel ends Reactor's subscription immediately, while the coroutines may still be running. Spring doesn't expose
+ * the function's Kotlin {@code Job}, and starts each proxied function within it as a further job without a parent. This
+ * class is an element of the coroutine context that all these jobs inherit, so Kotlin calls it whenever one of them
+ * starts. It waits for the first job, which is the function's body, and for every job that was cancelled. A coroutine
+ * that was launched in another scope isn't cancelled, and so doesn't keep the lock. This class is loaded only if Kotlin
+ * is present. Thread-safe.
  */
 @NullMarked
 final class CoroutineWatch extends AbstractCoroutineContextElement implements ThreadContextElement<Unit> {
@@ -33,7 +35,10 @@ final class CoroutineWatch extends AbstractCoroutineContextElement implements Th
     private final Set<Job> running = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean hasLeft = new AtomicBoolean();
 
-    /** Spring takes the context of a function's coroutine from its caller's continuation. */
+    /**
+     * Wraps the caller's continuation to add to its context, from which Spring takes the context of the function's
+     * coroutine.
+     */
     private record Caller(Continuation<Object> original, CoroutineContext added) implements Continuation<Object> {
         @Override
         public CoroutineContext getContext() {
@@ -59,7 +64,8 @@ final class CoroutineWatch extends AbstractCoroutineContextElement implements Th
 
     private Flux<Object> watch(Invocation method) {
         Flux<Object> result = new Invocation(method.call(), method.kind(), copy -> invoke(method, copy)).proceed();
-        // An unconfined coroutine starts within the subscription. It checks for a cancel before this watch sees it.
+        // Don't give up the lock before subscribe() has returned. An unconfined coroutine starts within that call, and
+        // may already have passed its check for a cancel before this watch sees its job.
         CompletableFuture<Boolean> subscribed = new CompletableFuture<>();
         Flux<Object> watched = result.contextWrite(context -> Flows.inherit(context, this))
                 .doOnCancel(() -> call.beforeEachLeave(this::keepForNextJob))
@@ -90,8 +96,9 @@ final class CoroutineWatch extends AbstractCoroutineContextElement implements Th
     }
 
     /**
-     * One search is not enough. A {@code finally} block may start and cancel further jobs, and a cancel passes a
-     * transaction only when the flow within it has first suspended.
+     * Keeps the lock until one more unfinished job has ended, if there is one. After a cancel this runs each time that
+     * a user of the lock leaves, because one search is not enough: a {@code finally} block may start and cancel further
+     * jobs, and a cancel reaches a flow within a transaction only when that flow first suspends.
      */
     private void keepForNextJob() {
         Stream.concat(Stream.ofNullable(body.get()), running.stream().filter(Job::isCancelled))

@@ -17,28 +17,38 @@ import reactor.util.context.ContextView;
 
 /**
  * Adds steps to a {@code Flow} without converting it to a {@code Flux} and back. That would add a buffer, which reads
- * ahead and drops its values after an error. Flows are passed as objects, so that the callers load without Kotlin.
+ * ahead and drops its values after an error. Flows are passed as objects, so that the calling classes can be loaded
+ * without Kotlin.
  */
 @NullMarked
 final class Flows {
     private Flows() {}
 
-    /** Adds an element for the flows that are {@linkplain #inheriting collected} within a subscription. */
+    /**
+     * Stores a coroutine context element in a subscriber's context, from which {@link #inheriting} passes it to flows.
+     */
     static Context inherit(Context subscriber, CoroutineContext element) {
         return subscriber.put(Flows.class, inherited(subscriber).plus(element));
     }
 
-    /** Gives a flow the elements of its subscriber. Spring collects it in a coroutine that has only Reactor's context. */
+    /**
+     * Makes a flow run with the coroutine context elements that {@link #inherit} has stored for its subscriber. Spring
+     * itself collects the flow in a coroutine that has only Reactor's context.
+     */
     static Object inheriting(Object flow) {
         Flow<Object> unlessCancelled = defer(context -> {
-            // Either the elements have seen this coroutine before a cancel, or the flow doesn't start.
+            // Don't start after a cancel. The context elements, such as CoroutineWatch, may have missed this coroutine
+            // then.
             JobKt.ensureActive(context);
             return cast(flow);
         });
         return defer(context -> FlowKt.flowOn(unlessCancelled, inherited(subscriber(context))));
     }
 
-    /** Awaits one step before a flow, and runs another if the flow fails or is cancelled. */
+    /**
+     * Returns a flow that awaits {@code first} before it starts, and calls {@code onFailure} if it fails or is
+     * cancelled.
+     */
     static Object between(Mono<?> first, Object flow, Consumer<ContextView> onFailure) {
         Flow<Object> started = FlowKt.onStart(
                 cast(flow), (collector, next) -> MonoKt.awaitSingleOrNull(first.thenReturn(Unit.INSTANCE), next));

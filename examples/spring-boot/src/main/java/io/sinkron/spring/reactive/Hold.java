@@ -8,12 +8,13 @@ import org.jspecify.annotations.NullMarked;
 import reactor.core.publisher.Mono;
 
 /**
- * Counts the users of a lock, and releases it after the last one. A cancel ends a subscription immediately, while a
- * transaction within it may still be committing, so both are users. Its creator is the first user. Thread-safe.
+ * Counts the users of a lock, and releases it after the last one. A subscription and a transaction within it are
+ * separate users, because a cancel ends the subscription immediately, while the transaction may still be committing.
+ * The count starts at one, for the code that creates this object. Thread-safe.
  */
 @NullMarked
 final class Hold {
-    /** As long as {@link io.sinkron.lock.LockHandle#close} waits. */
+    /** The longest wait for a release, which is the same as that of {@link io.sinkron.lock.LockHandle#close}. */
     private static final Duration RELEASE_WAIT = Duration.ofSeconds(2);
 
     private final Supplier<CompletableFuture<Void>> release;
@@ -29,7 +30,7 @@ final class Hold {
         return users.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
     }
 
-    /** Sets a step that runs before each user leaves, and so can still add another. */
+    /** Sets an action that runs before each user is removed. The action can keep the lock by adding another user. */
     void beforeEachLeave(Runnable step) {
         beforeLeave = step;
     }
@@ -40,7 +41,10 @@ final class Hold {
         return users.decrementAndGet() == 0 ? release.get() : CompletableFuture.completedFuture(null);
     }
 
-    /** Waits for a release, so that the caller's next call finds the lock free. It doesn't wait through an outage. */
+    /**
+     * Waits for a release, so that the caller's next call finds the lock free. The wait is limited to two seconds, so
+     * that an outage doesn't hold up the caller.
+     */
     static Mono<Void> await(CompletableFuture<Void> release) {
         return release.isDone() ? Mono.empty() : Mono.fromFuture(release, true).timeout(RELEASE_WAIT, Mono.empty());
     }

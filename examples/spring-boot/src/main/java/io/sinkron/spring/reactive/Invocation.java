@@ -15,7 +15,7 @@ import reactor.core.publisher.Flux;
 public record Invocation(MethodInvocation call, ResultKind kind, MethodInterceptor proceeding) {
     Flux<Object> proceed() {
         try {
-            // Spring's invocation can proceed only once.
+            // Use a copy for each subscription, because Spring's invocation can proceed only once.
             MethodInvocation copy = ((ProxyMethodInvocation) call).invocableClone();
             return Results.toFlux(call.getMethod(), proceeding.invoke(copy));
         } catch (Throwable failed) {

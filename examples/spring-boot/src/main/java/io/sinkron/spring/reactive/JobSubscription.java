@@ -15,9 +15,9 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.FluxSink;
 
 /**
- * One subscription to the result of a {@code RunOnce} method. The rules of a job are blocking code, so the subscription
- * runs them on a thread of its own, which a cancel interrupts. That thread waits for the method's result in each
- * attempt.
+ * One subscription to the result of a {@code RunOnce} method. The code that locks, retries and reports a job blocks, so
+ * the subscription runs it on a dedicated thread, which a cancel interrupts. In each attempt, that thread calls the
+ * method and waits for its result.
  */
 @NullMarked
 public final class JobSubscription {
@@ -39,7 +39,8 @@ public final class JobSubscription {
     }
 
     /**
-     * Returns the result of a job's method, which has no values.
+     * Returns the reactive result that the caller of a job's method gets. It emits no values, and runs the job for each
+     * subscription.
      *
      * @param calls prepares the call of each subscription, on the subscriber's thread
      */
@@ -69,7 +70,7 @@ public final class JobSubscription {
             call.run();
             sink.complete();
         } catch (Throwable failed) {
-            // The call has logged its failure, and Reactor would log an error that has no subscriber again.
+            // After a cancel, don't emit the error. The call has already logged it, and Reactor would log it again.
             if (!sink.isCancelled()) {
                 sink.error(failed);
             }
@@ -81,7 +82,7 @@ public final class JobSubscription {
         return owner;
     }
 
-    /** Whether a reactive job or a reactive locked method has subscribed. */
+    /** Whether the subscriber is itself within a reactive job or a reactive locked method. */
     public boolean isNested() {
         return HeldLock.innermost(sink.contextView()).isPresent();
     }
@@ -120,20 +121,23 @@ public final class JobSubscription {
                     .then()
                     .toFuture();
             if (takeCancel()) {
-                // The method's body has run on this thread, and may have cleared the interrupt.
+                // Restore the cancel's interrupt, which the method's body may have cleared while it ran on this thread.
                 Thread.currentThread().interrupt();
             }
             Futures.await(result);
         } catch (InterruptedException interrupted) {
             throw sink.isCancelled() ? cancelled() : interrupted;
         } finally {
-            // After a cancel, a transaction may still be ending.
+            // Wait until nothing uses the lock, because after a cancel a transaction may still be ending.
             Waits.join(call.leave().thenCompose(none -> idle));
             takeCancel();
         }
     }
 
-    /** Returns whether the job is cancelled. If so, the cancel's interrupt can't hit the hand-over that follows. */
+    /**
+     * Returns whether the job is cancelled. If so, it also stops further interrupts, so that none disturbs the calls
+     * that hand the job over to another instance.
+     */
     private boolean takeCancel() {
         boolean isCancelled = sink.isCancelled();
         if (isCancelled && interrupter != null) {

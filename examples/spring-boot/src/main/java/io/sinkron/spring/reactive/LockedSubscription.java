@@ -21,8 +21,10 @@ import reactor.util.context.ContextView;
  * One subscription to the result of a {@code WithLock} method. It acquires the lock without blocking, calls the method,
  * and releases the lock after a completion, an error or a cancel.
  *
- * <p>It is a new owner, unless it runs within a method of the same lock or within a transaction: see {@link Scope}. One
- * owner for a whole chain of calls would let the concurrent calls of a batch hold the same lock together. Thread-safe.
+ * <p>Each subscription is a new lock owner, unless it runs within a method that holds the same lock, or within a
+ * transaction. It then shares the owner of that {@link Scope}, and first acquires a second lock, its <i>turn</i>, which
+ * excludes the other calls in the scope. A single owner for a whole chain of calls would let the concurrent calls of a
+ * batch hold the same lock together. Thread-safe.
  */
 @NullMarked
 public final class LockedSubscription {
@@ -34,7 +36,7 @@ public final class LockedSubscription {
     private final String owner;
     private final Hold call = new Hold(this::release);
 
-    /** The turn and the lock, as far as they are granted. */
+    /** The locks granted so far: the turn, if this call needs one, and then the method's own lock. */
     private final List<Hold> grants = new ArrayList<>(2);
 
     private boolean isReleased;
@@ -98,7 +100,10 @@ public final class LockedSubscription {
         });
     }
 
-    /** Reactor drops a value that meets a cancel, so each grant is noted before it is emitted. */
+    /**
+     * Requests a lock. The grant is recorded for release before it is emitted, because Reactor drops a value that is
+     * emitted during a cancel, and the lock would then never be released.
+     */
     private Mono<Grant> ask(LockRequest wanted) {
         return Mono.create(sink -> {
             CompletableFuture<LockHandle> asked = locks.lockAsync(wanted);
@@ -131,13 +136,14 @@ public final class LockedSubscription {
                 null,
                 HeldLock.innermost(context).orElse(null));
         if (transaction != null) {
-            // The caller's transaction keeps the lock and not the turn, which its next call needs.
+            // The caller's transaction keeps the lock until it ends. It doesn't keep the turn, which its next call
+            // needs.
             transaction.keep(lock, grant.hold());
         }
         return lock;
     }
 
-    /** Ends this subscription's own use of the lock. Only the first call acts. */
+    /** Ends this subscription's own use of the lock. Further calls only return the same future. */
     private synchronized CompletableFuture<Void> end() {
         if (ended == null) {
             ended = call.leave();

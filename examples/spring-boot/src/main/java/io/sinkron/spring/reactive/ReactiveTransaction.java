@@ -14,12 +14,16 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /**
- * The locks and caches of one reactive transaction. It checks the locks before its commit. At its end it corrects the
- * caches and then releases the locks, so the next holder finds no old entry. Thread-safe.
+ * Tracks the locks and caches that one reactive transaction uses. It checks the locks before the commit. Cache writes
+ * take effect immediately, so at the transaction's end it <i>corrects</i> the caches, for example by evicting the
+ * values of a rollback. Only then does it release the locks, so that their next holder finds no outdated entry.
+ * Thread-safe.
  */
 @NullMarked
 public final class ReactiveTransaction {
-    /** How long the end waits for the caches if a write has failed or is still open. */
+    /**
+     * How long {@link #end} waits for the caches if one of the transaction's writes has failed or is still in progress.
+     */
     private static final Duration OUTAGE_WAIT = Duration.ofMillis(500);
 
     private final boolean isReadOnly;
@@ -27,7 +31,10 @@ public final class ReactiveTransaction {
     private final Map<HeldLock, Hold> kept = new LinkedHashMap<>();
     private final Map<Object, Participant> participants = new LinkedHashMap<>();
 
-    /** After a cancel, a write may still be under way. It must not overtake the eviction that undoes it. */
+    /**
+     * Completes when the transaction's cache writes have ended. The corrections wait for it, because after a cancel a
+     * write may still be in progress, and must not arrive after the eviction that undoes it.
+     */
     private CompletableFuture<?> writes = CompletableFuture.completedFuture(null);
 
     private volatile long commitNanos = System.nanoTime();
@@ -38,21 +45,21 @@ public final class ReactiveTransaction {
     /** A cache that the transaction has written. Its futures never fail. */
     public interface Participant {
         /**
-         * Notes that the values so far must be evicted, because some of the transaction's work is undone.
+         * Notes that the values cached so far must be evicted, because some of the transaction's work is undone.
          *
          * @param keepsLoads whether the transaction is read-only, so that it has loaded only committed data
          */
         void dropValues(boolean keepsLoads);
 
         /**
-         * Finds out which keys others have changed. All participants do this before any of them ends, so that none takes
-         * the transaction's own writes for such changes.
+         * Finds out which keys others have changed. All participants do this before any of them ends, so that none
+         * mistakes the transaction's own writes for such changes.
          *
          * @param commitNanos a time before the commit
          */
         CompletableFuture<?> prepare(long commitNanos);
 
-        /** Corrects the cache's entries. */
+        /** Makes the evictions and repeated puts that bring the cache in line with the transaction's outcome. */
         CompletableFuture<?> end();
     }
 
@@ -64,7 +71,7 @@ public final class ReactiveTransaction {
         return scope;
     }
 
-    /** Keeps the locks of the methods within which this transaction has begun. */
+    /** Keeps the locks of the methods that enclose this transaction from being released before it ends. */
     void keepEnclosing(ContextView context) {
         HeldLock.all(context).filter(lock -> !lock.isWithin(scope)).forEach(lock -> keep(lock, lock.call()));
     }
@@ -76,7 +83,10 @@ public final class ReactiveTransaction {
         }
     }
 
-    /** Tells a cache's participant of a write that has begun. A write that comes after the rollback is undone alone. */
+    /**
+     * Tells a cache's participant of a write that has begun. A write that begins after the rollback is undone
+     * separately, as soon as it has ended.
+     */
     @SuppressWarnings("unchecked") // each cache has one class of participants
     public synchronized <P extends Participant> void note(
             Object cache, Supplier<P> first, CompletableFuture<?> write, Consumer<P> change) {
@@ -100,12 +110,17 @@ public final class ReactiveTransaction {
         participants.values().forEach(cache -> cache.dropValues(isReadOnly));
     }
 
-    /** Whether this transaction, which is about to end, may have been stopped while it was writing under a lock. */
+    /**
+     * Whether this transaction, which is about to end, is rolling back while it holds a lock and may have been writing.
+     */
     synchronized boolean rollsBackUnderLock() {
         return !hasReachedCommit && !isReadOnly && !kept.isEmpty();
     }
 
-    /** Refuses a commit that may write if one of the locks is lost. */
+    /**
+     * Throws if one of the transaction's locks is lost, which prevents the commit. A read-only transaction isn't
+     * checked.
+     */
     synchronized void beforeCommit() {
         hasReachedCommit = true;
         commitNanos = System.nanoTime();
@@ -116,9 +131,10 @@ public final class ReactiveTransaction {
     }
 
     /**
-     * The result completes when the caches are correct, and the locks that have no other user are released. The
-     * transaction keeps its database connection until then, so that work continues in the background if a write
-     * suggests an outage. An outage that begins after the last write costs one timeout of the cache.
+     * Ends the transaction. The result completes when the caches are corrected, and the locks that have no other user
+     * are released. Spring holds the database connection until then. So if a failed or unfinished write suggests an
+     * outage, the result completes after at most {@link #OUTAGE_WAIT}, and the work continues in the background. An
+     * outage that begins after the last write delays the result by one timeout of the cache.
      */
     synchronized CompletableFuture<Void> end(boolean hasCommitted) {
         hasEnded = true;

@@ -61,7 +61,7 @@ public enum ResultKind {
         return HAS_BRIDGE && KotlinDetector.isKotlinReflectPresent();
     }
 
-    /** Whether a result of this type stands for work that ends later. */
+    /** Whether this is a future or a reactive type, whose work may end after the method has returned. */
     public static boolean isAsynchronous(Class<?> type) {
         return Future.class.isAssignableFrom(type)
                 || CompletionStage.class.isAssignableFrom(type)

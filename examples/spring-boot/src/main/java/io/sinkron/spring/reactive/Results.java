@@ -25,7 +25,7 @@ public final class Results {
      * Calls a reactive method, subscribes to its result, and drops the values.
      *
      * @param arguments without the continuation of a suspending function
-     * @return ends as the result does; cancelling it cancels the subscription
+     * @return a future that completes when the result does; cancelling it cancels the subscription
      */
     public static CompletableFuture<?> subscribe(
             Method method, Object bean, @Nullable Object[] arguments, ResultKind kind, Observation observation)
@@ -47,7 +47,10 @@ public final class Results {
         return Flux.from(adapter(result.getClass()).toPublisher(result));
     }
 
-    /** Returns what advice must return for a method. For a suspending function, Spring's proxy awaits a Mono. */
+    /**
+     * Converts a flux to the type that advice must return for this kind of method. For a suspending function that is a
+     * {@code Mono}, which Spring's proxy awaits.
+     */
     static Object fromFlux(ResultKind kind, Flux<Object> result) {
         return switch (kind) {
             case FLUX -> result;

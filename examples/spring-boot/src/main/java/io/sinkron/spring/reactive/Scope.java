@@ -9,7 +9,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A locked method or a transaction, whose calls acquire locks as one owner so that they don't wait for it.
+ * A locked method or a transaction, within which nested calls share one lock owner. They can therefore re-enter a lock
+ * that the scope holds, instead of waiting for it forever.
  *
  * <p>The cluster grants a lock to all calls of one owner, even if they run concurrently. They therefore take turns
  * through a second lock, which each acquires as an owner of its own.
@@ -18,13 +19,16 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 record Scope(String owner, String id) {
-    /** A random UUID would read from a device, and so block an event loop. */
+    /**
+     * Makes the ids unique to this process. It isn't a random UUID, whose generation may read a device and block an
+     * event loop.
+     */
     private static final String PREFIX =
             "call-" + Long.toHexString(ThreadLocalRandom.current().nextLong()) + "-";
 
     private static final AtomicLong COUNT = new AtomicLong();
 
-    /** So many characters fit into a lock's 512 bytes together with a digest and an id. */
+    /** The length to which a long lock name is cut, so that it fits into 512 bytes together with a digest and an id. */
     private static final int MAX_NAME_CHARACTERS = 100;
 
     /** Returns a new scope. */
@@ -37,8 +41,9 @@ record Scope(String owner, String id) {
     }
 
     /**
-     * Returns the request for the turn of one call within this scope. The rights of a limited client count a name with
-     * the suffix {@code #sinkron:} as the name before it, so that name is shortened only if it has to be.
+     * Returns the request for the second lock, with which the calls in this scope take turns. Its name is the original
+     * lock's name plus a suffix. The access check for a restricted client ignores a suffix that begins with
+     * {@code #sinkron:}, and looks at the name before it, so that name is shortened only if it has to be.
      */
     LockRequest turn(LockRequest request) {
         String name = request.lock();

@@ -7,8 +7,8 @@ import org.jspecify.annotations.NullMarked;
 import org.springframework.transaction.reactive.TransactionContext;
 
 /**
- * The transactions that an inner one has suspended, for example with {@code REQUIRES_NEW}. They all share one of
- * Spring's contexts, which has this object among its resources from the first suspension on.
+ * The transactions that an inner one has suspended, for example with {@code REQUIRES_NEW}. They all share one
+ * {@link TransactionContext}, in whose resources this object is stored from the first suspension on.
  *
  * <p>After a cancel, Spring rolls them back concurrently. Each then works with whatever connection and synchronizations
  * the context has at that moment, so a suspended transaction may never be told of its end. Thread-safe.
@@ -31,8 +31,8 @@ final class Suspensions {
     }
 
     /**
-     * Returns the step for the cancel of a method whose own transaction begins now. It ends the transactions that are
-     * suspended within that method, because none of them can commit any more.
+     * Returns the action to run if a method is cancelled whose own transaction begins now. The action ends the
+     * transactions that were suspended within that method, because none of them can commit any more.
      */
     static Runnable onCancel(TransactionContext springs) {
         int outside = find(springs).map(found -> found.suspended.size()).orElse(0);

@@ -25,15 +25,16 @@ import org.springframework.util.ReflectionUtils;
 import reactor.core.publisher.Flux;
 
 /**
- * Follows one of Spring's reactive transactions by its own status, which stays reliable when its synchronizations don't.
+ * Tracks whether one of Spring's reactive transactions is committing or rolling back. It observes the transaction's
+ * status object, because the callbacks that Spring makes to synchronizations can be wrong.
  *
  * <p>After the cancel of an inner {@code REQUIRES_NEW} call, the outer transaction continues while the inner one rolls
  * back. Each reports its end to the synchronizations that their shared context has at that moment. So a synchronization
  * may hear of another transaction's end, or of none.
  *
- * <p>A listener of the manager sees each status, including those of a {@code TransactionalOperator}, but no context. The
- * link between the two is the connection's holder: a resource of the context, and a field of the manager's private
- * transaction object. Thread-safe.
+ * <p>A listener of the manager sees each status, including those of a {@code TransactionalOperator}, but can't see the
+ * {@link TransactionContext}. The connection's {@link ResourceHolder} links the two, because it is both a resource of
+ * the context and a field of the manager's private transaction object. Thread-safe.
  */
 @NullMarked
 final class TransactionProgress {
@@ -41,7 +42,7 @@ final class TransactionProgress {
     private static final long UNKNOWN = 0;
     private static final AtomicLong COUNT = new AtomicLong();
 
-    /** Each transaction's keys are its status and its resource holder. */
+    /** The progress of all transactions. Each is registered under its status object and under its resource holder. */
     private static final Map<Object, TransactionProgress> ALL = Collections.synchronizedMap(new WeakHashMap<>());
 
     private final long number = COUNT.incrementAndGet();
@@ -56,8 +57,9 @@ final class TransactionProgress {
 
     private TransactionProgress(GenericReactiveTransaction status) {
         this.status = new WeakReference<>(status);
-        // An inner transaction has suspended the outer one's holder, or shares it for a savepoint. It has neither
-        // within a transaction of another manager, or within NOT_SUPPORTED.
+        // Find the outer transaction through its resource holder, which an inner transaction has either suspended, or
+        // shares for a savepoint. There is no such holder if the outer transaction belongs to another manager, or
+        // within NOT_SUPPORTED.
         Object suspended = status.getSuspendedResources();
         this.outermost = holders(suspended == null ? status.getTransaction() : suspended).stream()
                 .map(ALL::get)
@@ -81,7 +83,10 @@ final class TransactionProgress {
         return new Listener();
     }
 
-    /** Returns the progress of a context's innermost transaction; null if its manager is no bean, or has no holder. */
+    /**
+     * Returns the progress of a context's innermost transaction; null if its manager is not a bean, or if the
+     * transaction has no resource holder.
+     */
     static @Nullable TransactionProgress of(TransactionContext springs) {
         return Stream.of(springs.getResources().values().toArray())
                 .map(ALL::get)
@@ -91,9 +96,11 @@ final class TransactionProgress {
     }
 
     /**
-     * Checks the locks of a transaction that is being suspended before its commit, and ends it after Spring has. This
-     * also polls, because Spring skips its listeners too if it finds the context empty. It may then even abandon the
-     * transaction, which can't commit once its status has been collected.
+     * Takes responsibility for a transaction that is being suspended, and whose synchronization may therefore miss its
+     * callbacks. The listener then checks the transaction's locks before the commit, and ends it when Spring has ended
+     * it. This method also polls for that end, because Spring skips its listeners too if it finds the context empty.
+     * Spring may then even abandon the transaction, which is certain never to commit once its status has been garbage
+     * collected.
      */
     synchronized void follow(ReactiveTransaction transaction) {
         if (followed == null) {
@@ -114,9 +121,11 @@ final class TransactionProgress {
     }
 
     /**
-     * Whether an outcome may be that of a cancelled inner transaction, while this one can still commit.
+     * Whether an outcome that was reported to a synchronization must be ignored, because it may belong to a cancelled
+     * inner transaction, while this transaction can still commit.
      *
-     * @param transaction has heard the outcome; one whose manager is no bean shares the progress of the one around it
+     * @param transaction the transaction whose synchronization was called. It need not be the followed one, because a
+     *     transaction whose manager is not a bean shares the progress of the transaction around it
      */
     boolean doubts(ReactiveTransaction transaction, int outcome) {
         return transaction.equals(followed)
@@ -124,7 +133,10 @@ final class TransactionProgress {
                 && !(isCommitting && (outcome == STATUS_COMMITTED || !isLaterOneRollingBack()));
     }
 
-    /** Tells an inner transaction's rollback from the failure of this one's commit, of which no listener has heard yet. */
+    /**
+     * Whether a transaction that began later, and may share this one's context, is rolling back. If none is, a reported
+     * failure comes from this transaction's own commit, which the listener has not been told yet.
+     */
     private boolean isLaterOneRollingBack() {
         return Stream.of(ALL.values().toArray(new TransactionProgress[0]))
                 .filter(other -> other.outermost == outermost || other.outermost == UNKNOWN || outermost == UNKNOWN)

@@ -20,8 +20,9 @@ import reactor.util.context.ContextView;
 /**
  * One call of a reactive {@code @Transactional} method, and how it relates to the transaction of its subscriber.
  *
- * <p>Within Spring's advice, a new transaction looks like a joined one. So the subscriber is examined outside that
- * advice, and the answer travels in Reactor's context.
+ * <p>Inside Spring's transaction advice, a new transaction can't be told from one that the call has joined. So this
+ * class checks outside that advice whether the subscriber has a transaction, and passes the answer inward through
+ * Reactor's context.
  */
 @NullMarked
 final class TransactionalCall {
@@ -32,7 +33,10 @@ final class TransactionalCall {
         UNKNOWN
     }
 
-    /** All calls share one key, because some applications log each key of the context as a field. */
+    /**
+     * The entry that a call puts into Reactor's context. All calls use this class as the key, instead of one key each,
+     * because some applications log every key of the context as a field.
+     */
     private record Note(TransactionalCall call, Caller caller, AtomicReference<Runnable> atEnd) {}
 
     private volatile boolean isBlocking;
@@ -57,7 +61,10 @@ final class TransactionalCall {
                 : result;
     }
 
-    /** Spring's advice has ended. It abandons a transaction whose inner one was cancelled before it had begun. */
+    /**
+     * Runs the action from {@link #onCancel} when the outermost call terminates. This ends any transaction that Spring
+     * has left suspended, which happens if an inner transaction is cancelled before it has begun.
+     */
     private static void end(ContextView context) {
         if (springs(context).isEmpty()) {
             Objects.requireNonNull(context.get(Note.class).atEnd().get()).run();
@@ -77,8 +84,9 @@ final class TransactionalCall {
     }
 
     /**
-     * Marks Spring's context as shared if this call has suspended a transaction, or runs without one and may itself be
-     * suspended. No synchronization of the starter need be there to see that.
+     * Marks Spring's transaction context as {@linkplain Suspensions shared} if this call has suspended a transaction,
+     * or if it runs without one and may itself be suspended. This is derived from the propagation, because the starter
+     * may have no synchronization there that would be told of the suspension.
      */
     Mono<?> markIfShared(int propagation) {
         return Mono.deferContextual(context -> {
@@ -93,8 +101,9 @@ final class TransactionalCall {
     }
 
     /**
-     * Returns the step for a cancel. It does nothing if the call has joined a transaction, because Spring can still
-     * commit that one, which must therefore keep its locks. The outermost call also makes this step when it ends.
+     * Returns the action for a cancel, which ends the transactions that were suspended within this call. The action
+     * does nothing if the call has joined its caller's transaction, because Spring can still commit that transaction,
+     * which must therefore keep its locks. The outermost call also runs the action when it terminates.
      */
     Runnable onCancel(ContextView context, int propagation) {
         boolean isOwner = propagation == PROPAGATION_REQUIRES_NEW || caller(context) == Caller.WITHOUT_TRANSACTION;
