@@ -12,9 +12,11 @@ import org.jspecify.annotations.NullMarked;
 import org.springframework.scheduling.support.CronExpression;
 
 /**
- * The times of one {@code @Scheduled} annotation. Both functions take the current time in milliseconds since 1970.
+ * The schedule of one {@code @Scheduled} annotation. A <i>tick</i> is a scheduled time of the job. Both functions take
+ * the current time, and all times are in milliseconds since 1970.
  *
- * @param tick returns the tick that a call counts for
+ * @param tick returns the tick that a call at the given time belongs to
+ * @param plan returns when the job is next expected to run
  * @param scheduler the name of the scheduler, which is "" for the default one
  */
 @NullMarked
@@ -54,17 +56,19 @@ public record JobTimes(LongUnaryOperator tick, LongFunction<JobPlan> plan, Strin
         if (next == Long.MAX_VALUE) {
             return JobPlan.NONE;
         }
-        // An expression such as "* * 9 * * *" is frequent only during its hour.
+        // Report a period only if the next tick is near, because "* * 9 * * *", say, is frequent only during its hour.
         boolean isNear = next - nowMillis < JobPlan.FREQUENT_MILLIS;
         return isNear ? JobPlan.at(next, next(times, zone, next / 1_000) - next) : new JobPlan(next, 0);
     }
 
     /**
-     * Returns the last time of the expression that is due. A timer runs by the monotonic clock, and fires early if the
-     * wall clock was set back meanwhile. So a time is due a tenth of its distance from the one before in advance.
+     * Returns the latest tick of a cron expression that is due. The scheduler's timer uses the monotonic clock, so it
+     * fires early if the wall clock was set back meanwhile. A tick therefore counts as due slightly in advance: by a
+     * tenth of its distance from the previous tick, but at most by a minute.
      */
     private static long cronTick(CronExpression times, ZoneId zone, long nowMillis) {
-        // An expression only looks ahead: search for the last second whose next time isn't in the future.
+        // CronExpression can only find the next time, so use a binary search for the last second whose next time is not
+        // in the future.
         long low = 0;
         long high = nowMillis / 1_000;
         while (high - low > 1) {

@@ -14,7 +14,9 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
-/** Connects a {@link Transaction} to each of Spring's transactions. Does nothing in an application without them. */
+/**
+ * Connects a {@link Transaction} to each of Spring's transactions. Does nothing if spring-tx is not on the class path.
+ */
 @NullMarked
 public final class Transactions {
     public static final boolean ARE_PRESENT = ClassUtils.isPresent(
@@ -24,7 +26,7 @@ public final class Transactions {
 
     /**
      * If the bean is a transaction manager, notes when its transactions begin, and checks locks directly before each
-     * commit that may write. An exception of a check rolls back.
+     * commit that may write. If a check throws, the transaction rolls back.
      *
      * @param holdsLocks whether the committing thread is within a locked method
      * @param check checks the locks of those methods
@@ -40,7 +42,7 @@ public final class Transactions {
         return ARE_PRESENT ? Present.current() : null;
     }
 
-    /** Loaded only beside spring-tx. */
+    /** Contains the code that needs spring-tx, so that the outer class loads without it. */
     private static final class Present {
         static void watch(Object bean, BooleanSupplier holdsLocks, Runnable check) {
             if (bean instanceof PlatformTransactionManager && bean instanceof ConfigurableTransactionManager manager) {
@@ -69,7 +71,7 @@ public final class Transactions {
     private record Listener(BooleanSupplier holdsLocks, Runnable check) implements TransactionExecutionListener {
         @Override
         public void afterBegin(TransactionExecution execution, @Nullable Throwable failure) {
-            // The first call creates the transaction, which notes the time.
+            // Create the Transaction object now, because it records its creation time as the transaction's start.
             var unused = failure == null ? Present.current() : null;
         }
 
@@ -80,7 +82,8 @@ public final class Transactions {
             }
             Transaction transaction = Present.current();
             boolean hasChecks = transaction != null && transaction.hasChecks();
-            // JPA sends its statements within the commit, where they may wait for row locks for any time.
+            // Flush before checking the locks. JPA would otherwise send its statements during the commit, after the
+            // check, and they may wait indefinitely for row locks.
             if ((hasChecks || holdsLocks.getAsBoolean()) && execution instanceof TransactionStatus status) {
                 status.flush();
             }
@@ -92,7 +95,7 @@ public final class Transactions {
     }
 
     private record Binding(Transaction transaction) implements TransactionSynchronization {
-        /** The caches are right before the listeners of transactional events run. */
+        /** Runs first, so that the caches are up to date before the listeners of transactional events run. */
         @Override
         public int getOrder() {
             return Ordered.HIGHEST_PRECEDENCE;
@@ -119,7 +122,7 @@ public final class Transactions {
             transaction.rollBackTo(savepoint);
         }
 
-        /** For a manager that is no bean, and so has no listener. */
+        /** Checks the locks here too, because a transaction manager that is not a bean doesn't get the listener. */
         @Override
         public void beforeCommit(boolean isReadOnly) {
             if (!isReadOnly) {
