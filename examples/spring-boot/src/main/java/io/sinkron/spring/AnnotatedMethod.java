@@ -21,11 +21,17 @@ import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.util.Assert;
 import org.springframework.util.ClassUtils;
 
-/** A method of a bean with one of the starter's annotations. Reads its attributes, and names it in errors. */
+/**
+ * A method of a bean with one of the starter's annotations. This record parses the annotation's attributes, and names
+ * the method in error messages.
+ */
 @NullMarked
 record AnnotatedMethod<A extends Annotation>(
         Class<?> beanClass, Method method, A annotation, AttributeResolver resolver) {
-    /** Returns the methods of a class that have the annotation, also by an interface or a superclass. */
+    /**
+     * Returns the methods of a class that have the annotation, including those that inherit it from an interface or a
+     * superclass.
+     */
     static <A extends Annotation> List<AnnotatedMethod<A>> all(
             Class<?> beanClass, Class<A> type, AttributeResolver resolver) {
         if (!AnnotationUtils.isCandidateClass(beanClass, type)) {
@@ -39,7 +45,10 @@ record AnnotatedMethod<A extends Annotation>(
                 .toList();
     }
 
-    /** Returns a function from a call to what {@code read} makes of its method, once for each method. */
+    /**
+     * Returns a function that applies {@code read} to the method of an intercepted call, and caches the result for each
+     * method.
+     */
     static <A extends Annotation, R> Function<MethodInvocation, R> byCall(
             Class<A> type, AttributeResolver resolver, Function<AnnotatedMethod<A>, R> read) {
         Map<MethodClassKey, R> known = new ConcurrentHashMap<>();
@@ -57,7 +66,10 @@ record AnnotatedMethod<A extends Annotation>(
         return beanClass.getName() + "." + method.getName();
     }
 
-    /** Reads the method and its annotation. An {@link IllegalArgumentException} becomes an error that names both. */
+    /**
+     * Checks that a proxy can call the method, and then runs the reader. An {@link IllegalArgumentException} from
+     * either step becomes an {@link IllegalStateException} that names the annotation and the method.
+     */
     <R> R read(Supplier<R> reader) {
         try {
             int modifiers = method.getModifiers();

@@ -26,7 +26,7 @@ record AttributeResolver(Environment environment, ConfigurableBeanFactory beans)
         if (!text.contains("#{")) {
             return text;
         }
-        // SpEL takes an unknown variable for null, which would give all calls the same lock.
+        // Arguments aren't available here. SpEL would evaluate them as null, and all calls would get the same lock.
         Assert.isTrue(
                 !WITH_ARGUMENT.matcher(text).find(),
                 "#{…} is evaluated once, without the arguments; write a lock's name as 'account/' + #p0");

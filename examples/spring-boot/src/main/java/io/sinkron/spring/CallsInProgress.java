@@ -7,21 +7,25 @@ import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The calls of {@link RunOnce} methods that wait or run at this instance. Spring's thread pool makes a schedule's next
- * call only when the last one has returned. Its scheduler for virtual threads doesn't wait, so after a slow run the
- * calls for all missed ticks would run in a burst. This class holds such a scheduler to the pool's rule. Spring never
- * waits for a reactive job either, and each of its calls occupies a thread, so it has one call at a time. Thread-safe.
+ * Limits the calls of each {@link RunOnce} job that are waiting or running at this instance. Each call belongs to a
+ * <i>tick</i>, which is a scheduled time of its job. Thread-safe.
+ *
+ * <p>Spring's thread pool scheduler makes a schedule's next call only after the previous one has returned. Its
+ * scheduler for virtual threads doesn't wait, so after a slow run the calls for all missed ticks would run in a burst.
+ * This class allows only as many calls as the pool would make. Spring never waits for a reactive job either, and each
+ * call of such a job occupies a thread, so it is limited to one call at a time.
  */
 @NullMarked
 final class CallsInProgress {
     /** The tick of each call, by the name of its job. */
     private final Map<String, List<Long>> ticks = new HashMap<>();
 
-    /** Notes a call and returns true, unless the job's calls in progress leave no room for it. */
+    /** Registers a call and returns true, unless the job already has too many calls in progress. */
     synchronized boolean tryBegin(ScheduledJob job, long tick) {
         List<Long> calls = ticks.computeIfAbsent(job.name(), first -> new ArrayList<>());
         long earlier = calls.stream().filter(other -> other < tick).distinct().count();
-        // After a slow run, the pool skips the missed times of a cron, but calls a job with a fixed rate again.
+        // Allow one call for each schedule, and one more unless the job has only cron schedules. After a slow run,
+        // Spring's pool skips the missed times of a cron schedule, but calls a fixed-rate job again.
         int room = job.schedules().size() + (job.cronScheduler().isPresent() ? 0 : 1);
         boolean isBusy =
                 job.kind().isReactive() ? !calls.isEmpty() : !job.schedules().isEmpty() && earlier >= room;
@@ -32,7 +36,7 @@ final class CallsInProgress {
         return true;
     }
 
-    /** Forgets a call that has begun. */
+    /** Removes a call that {@link #tryBegin} has registered. */
     synchronized void end(ScheduledJob job, long tick) {
         ticks.getOrDefault(job.name(), new ArrayList<>()).remove(Long.valueOf(tick));
     }

@@ -13,9 +13,9 @@ import org.springframework.core.ParameterizedTypeReference;
  * MessageQueue<Order> orders = node.queue("orders", codecs.json(Order.class));
  * }</pre>
  *
- * <p>The type that the program names decides what is read. No class name from the data is loaded: the mapper's default
- * typing is off, and type ids that are class names are refused. Give subtypes logical names with
- * {@code @JsonSubTypes}. Thread-safe.
+ * <p>Data is always decoded as the type that you pass. No class name from the data is loaded: the mapper's default
+ * typing is off, and type ids that are class names are refused. Give subtypes logical names with {@code @JsonSubTypes}.
+ * Thread-safe.
  */
 @NullMarked
 public interface Codecs {

@@ -27,15 +27,16 @@ public final class CurrentLock {
     private boolean hasCommitted;
 
     private CurrentLock(LockHandle handle, String owner, @Nullable CurrentLock outer) {
-        // A @WithLock method within a job hides the job's lock, so its own must tell of the stop.
+        // Inside a job, a @WithLock method hides the job's lock, so its own handle must also report the job's stop
+        // request.
         this.handle = outer != null && outer.handle instanceof JobLock job ? job.around(handle) : handle;
         this.owner = owner;
         this.outer = outer;
     }
 
     /**
-     * Returns the lock of the innermost such method. Don't close it. Code that continues on another thread must pass it
-     * along.
+     * Returns the lock of the innermost {@link WithLock} or {@link RunOnce} method on this thread. Don't close it. If
+     * the work continues on another thread, pass the lock to that thread.
      *
      * @return the lock
      * @throws IllegalStateException if no such method runs on this thread
@@ -50,13 +51,19 @@ public final class CurrentLock {
         return current.handle;
     }
 
-    /** Returns the owner by which a nested method enters the locks of this thread again; empty for the thread. */
+    /**
+     * Returns the lock owner that a nested method must use to re-enter this thread's locks. An empty string means that
+     * the thread itself is the owner.
+     */
     static String owner() {
         CurrentLock current = INNERMOST.get();
         return current == null ? "" : current.owner;
     }
 
-    /** Runs a method with this lock as the current one. Fails if the lock is lost by its end. */
+    /**
+     * Runs a method with this lock as the current one. Fails if the lock has been lost when the method returns, unless
+     * the method has committed a transaction.
+     */
     static @Nullable Object proceed(MethodInvocation call, LockHandle handle, String owner) throws Throwable {
         CurrentLock current = new CurrentLock(handle, owner, INNERMOST.get());
         INNERMOST.set(current);
@@ -77,14 +84,14 @@ public final class CurrentLock {
     }
 
     /**
-     * Runs the body of a reactive method. This may happen on the thread of a blocking method that has subscribed, whose
-     * lock the body must not take for its own.
+     * Runs the body of a reactive method with no current lock. The body may run on the thread of a blocking locked
+     * method that has subscribed to it, and must not mistake that method's lock for its own.
      */
     static @Nullable Object proceedWithoutLock(MethodInvocation call) throws Throwable {
         CurrentLock hidden = INNERMOST.get();
         INNERMOST.remove();
         try {
-            // Aspects look for the invocation on their thread.
+            // Spring's aspects look the invocation up in a thread-local variable, so it must be exposed on this thread.
             return ExposeInvocationInterceptor.INSTANCE.invoke(call);
         } finally {
             if (hidden != null) {

@@ -21,10 +21,12 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.AbstractBeanFactory;
 
 /**
- * Hands the starter's post-processors the singletons that Spring has created before it registered them. These are the
- * beans that another post-processor or an advisor needs, such as those of a {@code CachingConfigurer}.
+ * Applies the starter's post-processing to <i>early</i> beans: the singletons that Spring created before it registered
+ * the starter's post-processors. These are the beans that another post-processor or an advisor depends on, such as
+ * those of a {@code CachingConfigurer}.
  *
- * <p>A search of all singletons would also find the objects that Spring never processes, such as a test's mocks.
+ * <p>The early beans are recorded as they are created. Searching all singletons later would also find objects that
+ * Spring never post-processes, such as a test's mocks.
  */
 @NullMarked
 final class EarlyBeans implements BeanFactoryPostProcessor, SmartInitializingSingleton {
@@ -48,21 +50,22 @@ final class EarlyBeans implements BeanFactoryPostProcessor, SmartInitializingSin
     }
 
     private void note(String name) {
-        // Spring registers all processors without an order at once.
+        // Spring registers all unordered post-processors together, so QueueListeners shows whether the starter's are
+        // there.
         if (isEarly
                 && beans instanceof AbstractBeanFactory factory
                 && factory.getBeanPostProcessors().stream().noneMatch(QueueListeners.class::isInstance)) {
             missed.add(name);
         } else {
             isEarly = false;
-            // Spring discards an early bean and creates it again if it has met a cycle of advisors.
+            // After a cycle of advisors, Spring discards an early bean and creates it again. The new bean isn't early.
             missed.remove(name);
         }
     }
 
     @Override
     public void afterSingletonsInstantiated() {
-        // A test may have replaced the listeners' processor. All beans have then counted as early.
+        // If a test has replaced QueueListeners, all beans were recorded as early, and none is processed here.
         beans.getBeansOfType(QueueListeners.class, false, false).values().forEach(this::process);
         missed.clear();
     }
@@ -78,7 +81,10 @@ final class EarlyBeans implements BeanFactoryPostProcessor, SmartInitializingSin
         }
     }
 
-    /** Returns the advisors of a method, such as that of transactions, which Spring has created after its bean. */
+    /**
+     * Returns the names of the advisors, such as the transaction advisor, that match a method but are missing from its
+     * bean's proxy, because Spring created them after the bean.
+     */
     private List<String> missingAdvisors(Object bean, Method method) {
         List<Advisor> present = new ArrayList<>();
         for (Object inner = bean; inner instanceof Advised proxy; inner = AopProxyUtils.getSingletonTarget(inner)) {

@@ -19,7 +19,9 @@ import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.beans.factory.BeanFactory;
 
-/** Codecs over a copy of a Jackson 2 mapper that loads no class named by the data. */
+/**
+ * Creates codecs from a copy of the application's Jackson 2 mapper. The copy never loads a class that the data names.
+ */
 @NullMarked
 final class Jackson2Codecs implements Codecs {
     private final ObjectMapper mapper;
@@ -27,7 +29,7 @@ final class Jackson2Codecs implements Codecs {
     Jackson2Codecs(BeanFactory beans) {
         ObjectMapper own = beans.getBeanProvider(ObjectMapper.class)
                 .getIfUnique(() -> new ObjectMapper().findAndRegisterModules());
-        // The method copy() fails for subclasses that don't override it.
+        // This uses the copy constructor, because copy() fails for a subclass of ObjectMapper that doesn't override it.
         mapper = new ObjectMapper(own) {}.deactivateDefaultTyping()
                 .setPolymorphicTypeValidator(new NoSubtypesByClassName())
                 .registerModule(new SimpleModule("sinkron")

@@ -17,7 +17,9 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.PolymorphicTypeValidator;
 import tools.jackson.databind.module.SimpleModule;
 
-/** Codecs over a copy of a Jackson 3 mapper that loads no class named by the data. */
+/**
+ * Creates codecs from a copy of the application's Jackson 3 mapper. The copy never loads a class that the data names.
+ */
 @NullMarked
 final class Jackson3Codecs implements Codecs {
     private final JsonMapper mapper;

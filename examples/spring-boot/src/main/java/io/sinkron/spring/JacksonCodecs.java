@@ -8,7 +8,10 @@ import org.springframework.util.Assert;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Uses the application's mapper bean, or else a default mapper of the Jackson that is there. Prefers Jackson 3. */
+/**
+ * The starter's {@link Codecs}. It uses the application's mapper bean, or else a default mapper of the Jackson version
+ * on the class path. If both versions qualify, it prefers Jackson 3.
+ */
 @NullMarked
 final class JacksonCodecs implements Codecs {
     static final String NO_CLASSES =

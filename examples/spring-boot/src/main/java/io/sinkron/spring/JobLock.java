@@ -7,8 +7,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A lock within a {@link RunOnce} method, which tells of the application's shutdown. The node's own word would come too
- * late: Spring first waits for its scheduler, then destroys the beans, and closes the node last. Thread-safe.
+ * Wraps a lock that is held within a {@link RunOnce} method, so that {@link #isStopRequested} is true as soon as the
+ * application begins to shut down. The node's own stop request would come too late, because Spring first waits for its
+ * scheduler, then destroys the beans, and closes the node last. Thread-safe.
  */
 @NullMarked
 final class JobLock implements LockHandle {
@@ -21,12 +22,15 @@ final class JobLock implements LockHandle {
         this.isStopping = isStopping;
     }
 
-    /** Returns a lock that the job has taken as one that tells of the job's stop. */
+    /** Wraps another lock that the job has acquired, so that it also reports this job's stop request. */
     LockHandle around(LockHandle inner) {
         return new JobLock(inner, this::isStopRequested);
     }
 
-    /** Whether the job asks for a stop. If it never does, its exception during a shutdown is an ordinary failure. */
+    /**
+     * Whether the job has called {@link #isStopRequested}. If it hasn't, an exception that it throws during a shutdown
+     * is an ordinary failure, and not a response to the stop request.
+     */
     boolean wasAsked() {
         return wasAsked;
     }
@@ -34,7 +38,7 @@ final class JobLock implements LockHandle {
     @Override
     public boolean isStopRequested() {
         wasAsked = true;
-        // Both are asked, because each of two nested jobs must know that it was.
+        // Don't short-circuit: with nested jobs, both calls lead to a JobLock that must set its wasAsked flag.
         boolean isOwnStop = lock.isStopRequested();
         return isStopping.getAsBoolean() || isOwnStop;
     }

@@ -4,12 +4,12 @@ import io.sinkron.spring.cache.KeyText;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.util.Assert;
 
-/** Turns the keys of locks into texts that are equal in all processes for equal keys. */
+/** Converts an object that identifies a lock to a string. Equal objects give the same string in every process. */
 @NullMarked
 final class KeyTexts {
     private KeyTexts() {}
 
-    /** @throws IllegalArgumentException if a part of the key has no text but its identity */
+    /** @throws IllegalArgumentException if a part of the key doesn't override {@code toString()} */
     static String of(Object key) {
         return KeyText.of(key, part -> {
             Assert.isTrue(

@@ -114,7 +114,10 @@ final class ListenerMethod {
         return ConsumerOptions.defaults().rate(Integer.parseInt(parts.group(1)), DurationStyle.SIMPLE.parse(period));
     }
 
-    /** The condition is Spring Boot's, whose class for it differs between its lines. */
+    /**
+     * Selects virtual threads if Spring Boot would use them. The condition is repeated here, because the class in which
+     * Spring Boot defines it differs between Spring Boot 3 and 4.
+     */
     private ConsumerOptions withThreads(ConsumerOptions usual) {
         return property("spring.threads.virtual.enabled", false)
                         && Runtime.version().feature() >= 21
@@ -143,14 +146,14 @@ final class ListenerMethod {
     }
 
     /**
-     * Makes the calls go to the bean as the context hands it out. A post-processor sees neither the proxies of later
-     * processors, nor that of a bean in a circular reference.
+     * Directs all calls to the finished bean, as the context returns it. The object that the starter's post-processor
+     * saw may lack the proxies that later post-processors add, or the proxy of a bean in a circular reference.
      */
     void callThrough(Object finished) {
         try {
             target = Target.of(finished, source.method());
         } catch (IllegalStateException hidesMethod) {
-            // A proxy of interfaces that lack the method has no advice for it, so the calls go to the inner bean.
+            // The proxy's interfaces lack the method, so no advice applies to it, and the previous target is kept.
         }
     }
 
@@ -181,7 +184,7 @@ final class ListenerMethod {
             FAILED.remove();
         }
 
-        /** Logs within the message's trace, so that the line has its id. */
+        /** Logs within the message's trace, so that the log line carries the trace id. */
         @Override
         public void onFailure(Delivery<Object> delivery, Throwable failure) {
             Observation observation = FAILED.get();
@@ -216,7 +219,10 @@ final class ListenerMethod {
             }
         }
 
-        /** The handler's thread waits for an asynchronous result, so all options of the consumer keep their meaning. */
+        /**
+         * Calls the method, and waits on this thread if its result is asynchronous. The consumer's options, such as its
+         * concurrency and its handler timeout, therefore also apply to asynchronous methods.
+         */
         private void call(Target called, @Nullable Object[] arguments, Observation observation)
                 throws ReflectiveOperationException {
             Object result = kind.isReactive()
@@ -232,7 +238,10 @@ final class ListenerMethod {
             }
         }
 
-        /** An interrupted handler was stopped or has run out of time, whatever it throws. */
+        /**
+         * Whether a failure matches {@link QueueListener#noRetryFor}. The failure of an interrupted handler never does,
+         * because that handler was stopped or has timed out, whatever exception it throws.
+         */
         private boolean isFinal(Throwable failure) {
             List<Class<? extends Throwable>> types = List.of(source.annotation().noRetryFor());
             boolean isNamed = false;

@@ -42,7 +42,7 @@ final class ListenerParameters {
     /** @throws IllegalArgumentException if the parameters are wrong */
     ListenerParameters(Method method, Class<?> beanClass, Function<String, String> resolver) {
         List<Type> contents = new ArrayList<>();
-        // These parameters have the annotations of the method's interfaces, too.
+        // Spring's AnnotatedMethod also finds the parameter annotations that are declared in the method's interfaces.
         MethodParameter[] all = new AnnotatedMethod(method).getMethodParameters();
         for (MethodParameter parameter : Arrays.copyOf(all, ResultKind.declaredParameters(method))) {
             Header header = parameter.getParameterAnnotation(Header.class);
@@ -70,7 +70,9 @@ final class ListenerParameters {
         this.valueType = contents.get(0);
     }
 
-    /** Returns how to make a parameter that has the value inside; null for a parameter that is the value. */
+    /**
+     * Returns the function that builds an argument of a wrapper type, such as {@code Delivery}; null for other types.
+     */
     private static @Nullable Function<Delivery<?>, @Nullable Object> envelope(Class<?> type) {
         if (type == Delivery.class || type == QueuedMessage.class) {
             return delivery -> delivery;
@@ -119,7 +121,7 @@ final class ListenerParameters {
         };
     }
 
-    /** Spring 6 doesn't see a {@code Nullable} that annotates the type, as that of JSpecify does. */
+    /** Also checks the parameter's type, because Spring 6 overlooks a type-use {@code Nullable} such as JSpecify's. */
     private static boolean isOptional(MethodParameter parameter) {
         return parameter.isOptional()
                 || Stream.of(parameter.getParameter().getAnnotatedType().getAnnotations())

@@ -49,7 +49,8 @@ final class LockInterceptor implements MethodInterceptor {
         }
         LockRequest request = method.request(call.getArguments(), context);
         if (method.kind() == ResultKind.FUTURE) {
-            // The thread may call again while this call still holds the lock, and must then wait.
+            // Each call is its own owner. Otherwise a second call on this thread would re-enter the lock while the
+            // first call's future is still incomplete.
             return invokeAsync(call, method, request.owner("call-" + UUID.randomUUID()));
         }
         String owner = CurrentLock.owner();
@@ -57,7 +58,8 @@ final class LockInterceptor implements MethodInterceptor {
         try {
             return CurrentLock.proceed(call, lock, owner);
         } finally {
-            // The method's own transaction is over, so one that is found here is the caller's.
+            // The method's own transaction has ended, so a current one is the caller's. Hold the lock until that one
+            // ends.
             Transaction transaction = Transactions.current();
             if (transaction != null) {
                 transaction.hold(() -> LostLocks.check(lock), lock::close);
@@ -83,7 +85,7 @@ final class LockInterceptor implements MethodInterceptor {
             lock.close();
             throw failed;
         }
-        // The caller gets a copy: a dependent stage that is cancelled would skip its action, and keep the lock.
+        // The caller gets a copy, because cancelling the whenComplete stage itself would skip the release of the lock.
         return work.whenComplete((value, failure) -> {
                     try {
                         LostLocks.check(lock);

@@ -7,12 +7,15 @@ import org.springframework.core.convert.TypeDescriptor;
 import org.springframework.expression.TypeConverter;
 import org.springframework.expression.spel.support.StandardTypeConverter;
 
-/** Turns objects into parts of a lock's name. It refuses an identity, which would give each call its own lock. */
+/**
+ * Converts the objects in a lock name's SpEL expression to strings. It refuses an object that doesn't override
+ * {@code toString()}, because the identity hash code in its string would give each call a different lock.
+ */
 @NullMarked
 final class LockNameConverter implements TypeConverter {
     private static final TypeConverter STANDARD = new StandardTypeConverter();
 
-    /** The end of {@link Object#toString}. */
+    /** Matches the identity hash code at the end of the result of {@link Object#toString}. */
     private static final Pattern IDENTITY = Pattern.compile("@[0-9a-f]{1,8}\\b");
 
     @Override
@@ -26,7 +29,7 @@ final class LockNameConverter implements TypeConverter {
             return STANDARD.convertValue(value, from, to);
         }
         if (IDENTITY.matcher(String.valueOf(value)).find()) {
-            // A text may only look like that. This throws if a part of the value has no text of its own.
+            // The match may be a coincidence. KeyTexts throws only if a part of the value really lacks a toString().
             var unused = KeyTexts.of(value);
         }
         return STANDARD.canConvert(from, to) ? STANDARD.convertValue(value, from, to) : value.toString();

@@ -8,8 +8,8 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.Assert;
 
 /**
- * Gives the caches and jobs of one service their own names in the cluster. A namespace has no colon, so the names of
- * two namespaces never meet.
+ * A prefix that separates the names of one service's caches and jobs from those of other services. A colon follows the
+ * prefix, and a namespace can't contain one, so the names of two namespaces never collide.
  *
  * @param name empty for an application without a namespace
  */
@@ -23,7 +23,10 @@ record Namespace(String name) {
                 () -> "the namespace is '" + name + "'; write at most 64 of the characters A-Z a-z 0-9 . _ -");
     }
 
-    /** Reads {@code sinkron.namespace}. Jobs need it before {@link SinkronProperties} exist. */
+    /**
+     * Reads {@code sinkron.namespace}. It comes directly from the environment, because jobs need it before the
+     * {@link SinkronProperties} bean exists.
+     */
     static Namespace of(Environment environment) {
         try {
             return new Namespace(Binder.get(environment)
@@ -34,7 +37,10 @@ record Namespace(String name) {
         }
     }
 
-    /** Stops the start of a limited client whose caches and jobs would all be refused. */
+    /**
+     * Fails the startup if the client's rights are limited to a service with another name. The cluster would refuse all
+     * caches and jobs of such a client.
+     */
     void checkAgainst(Rights rights) {
         if (!name.equals(rights.service())) {
             throw Property.wrong(
@@ -44,7 +50,7 @@ record Namespace(String name) {
         }
     }
 
-    /** Returns the cluster's name for one that the application uses. */
+    /** Returns the name that a cache or job has in the cluster, given its name in the application. */
     String qualify(String own) {
         return name.isEmpty() ? own : name + ":" + own;
     }

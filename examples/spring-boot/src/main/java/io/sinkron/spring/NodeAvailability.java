@@ -10,8 +10,9 @@ import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
 
 /**
- * Adds the node to the states behind the probes. The application isn't ready while the node doesn't serve what it
- * needs. It is broken only when the node has stopped, because a restart doesn't bring a majority back.
+ * Makes Spring Boot's liveness and readiness probes reflect the node. The application isn't ready while a service that
+ * it needs is unavailable. It is reported as broken only if the node has stopped, because restarting the application
+ * wouldn't help a cluster that has lost its majority.
  */
 @NullMarked
 final class NodeAvailability extends ApplicationAvailabilityBean {

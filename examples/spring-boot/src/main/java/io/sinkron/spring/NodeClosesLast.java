@@ -10,8 +10,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextClosedEvent;
 
 /**
- * Makes every singleton depend on the node when the context closes. Beans use the node through annotations, which
- * Spring doesn't see as a dependency, and may do so while they are destroyed.
+ * Makes every singleton depend on the node when the context closes, so that Spring closes the node last. Beans use the
+ * node through annotations, which Spring doesn't see as a dependency, and may do so while they are destroyed.
  */
 @NullMarked
 final class NodeClosesLast implements ApplicationListener<ContextClosedEvent> {
@@ -31,7 +31,8 @@ final class NodeClosesLast implements ApplicationListener<ContextClosedEvent> {
         for (String node : beans.getBeanNamesForType(Sinkron.class, false, false)) {
             Set<String> usedByNode = new HashSet<>();
             addWithDependencies(node, usedByNode);
-            // Dependents are destroyed in this order, which is Spring's own: the youngest first.
+            // Spring destroys dependents in the order of their registration. Keep its usual order, the newest bean
+            // first.
             for (int i = singletons.length - 1; i >= 0; i--) {
                 if (!usedByNode.contains(singletons[i])) {
                     beans.registerDependentBean(node, singletons[i]);

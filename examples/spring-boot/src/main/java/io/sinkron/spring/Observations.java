@@ -13,7 +13,10 @@ import org.springframework.beans.factory.BeanCreationNotAllowedException;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.util.function.SingletonSupplier;
 
-/** The starter's observations. They do nothing in an application without an {@link ObservationRegistry}. */
+/**
+ * Creates the starter's Micrometer observations. They do nothing in an application without an
+ * {@link ObservationRegistry}.
+ */
 @NullMarked
 final class Observations implements SendObserver {
     private final SingletonSupplier<ObservationRegistry> registry;
@@ -34,7 +37,7 @@ final class Observations implements SendObserver {
                 .highCardinalityKeyValue("lock", lock);
     }
 
-    /** The caller adds the tag {@code outcome}. */
+    /** Returns the observation of one call of a job. The caller sets the tag {@code outcome} when the call ends. */
     Observation job(String name) {
         return Observation.createNotStarted("sinkron.job", registry.obtain())
                 .contextualName("job " + name)
@@ -42,7 +45,7 @@ final class Observations implements SendObserver {
                 .lowCardinalityKeyValue("outcome", "unknown");
     }
 
-    /** Continues the trace in the message's headers. */
+    /** Returns the observation of a message's handler, which continues the trace from the message's headers. */
     Observation handler(String queue, Delivery<?> delivery) {
         ReceiverContext<Map<String, String>> context = new ReceiverContext<>(Map::get, Kind.CONSUMER);
         context.setCarrier(delivery.headers());
@@ -52,7 +55,10 @@ final class Observations implements SendObserver {
                 .highCardinalityKeyValue("message", delivery.id());
     }
 
-    /** The queue is no tag of a meter here, because an application may send to any number of queues. */
+    /**
+     * Starts the observation of a send. The queue's name is a high-cardinality value, and so is not a meter tag,
+     * because an application may send to any number of queues.
+     */
     @Override
     public SendObserver.End begin(String queue, Map<String, String> headers) {
         SenderContext<Map<String, String>> context =

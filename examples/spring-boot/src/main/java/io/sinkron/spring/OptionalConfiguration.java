@@ -21,11 +21,14 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.integration.support.locks.LockRegistry;
 
-/** The beans for libraries that the application may lack. Each class is loaded only beside its library. */
+/** Defines the beans for optional libraries. Each nested class applies only if its library is on the class path. */
 @NullMarked
 @Configuration(proxyBeanMethods = false)
 final class OptionalConfiguration {
-    /** Sinkron's health switch, which has the default of all of Spring Boot's indicators. */
+    /**
+     * A SpEL expression that is true if Sinkron's health indicator is enabled. Like Spring Boot's own indicators, it
+     * falls back to {@code management.health.defaults.enabled}.
+     */
     static final String IS_HEALTH_ON =
             "#{!'${management.health.sinkron.enabled:${management.health.defaults.enabled:true}}'.equalsIgnoreCase('false')}";
 
@@ -36,7 +39,7 @@ final class OptionalConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(MeterRegistry.class)
     static class Meters {
-        /** Lazy, so that no thread polls for an application without a registry. */
+        /** Lazy, so that an application without a meter registry doesn't start the thread that polls the node. */
         @Bean
         @Lazy
         @ConditionalOnMissingBean
@@ -44,7 +47,7 @@ final class OptionalConfiguration {
             return new SinkronMetrics(node, Duration.ofSeconds(5));
         }
 
-        /** Spring Boot binds only the caches that exist at the start. */
+        /** Binds the meters of all caches, because Spring Boot itself binds only the caches that exist at startup. */
         @Bean
         @Lazy
         MeterBinder sinkronCacheMeters(ObjectProvider<SinkronCacheManager> managers) {

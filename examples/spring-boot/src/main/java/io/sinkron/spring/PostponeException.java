@@ -6,8 +6,9 @@ import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Lets a {@link QueueListener} method put its message off, as {@link Delivery#postpone} does. The message comes again
- * after the delay, and has not failed. Like any exception, it rolls the method's transaction back.
+ * Lets a {@link QueueListener} method postpone its message, as {@link Delivery#postpone} does. The message is delivered
+ * again after the delay, and the attempt doesn't count as a failure. Like any exception, it rolls the method's
+ * transaction back.
  *
  * <pre>
  * &#64;QueueListener("payouts")

@@ -4,12 +4,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Applies properties, and names the property whose value is refused. */
+/** Applies the starter's configuration properties, and reports an invalid value together with the property's name. */
 @NullMarked
 final class Property {
     private Property() {}
 
-    /** @param name without {@code sinkron.} */
+    /**
+     * Passes a property's value to a setter, unless the value is null.
+     *
+     * @param name the property's name, without the prefix {@code sinkron.}
+     */
     static <T> void set(String name, @Nullable T value, Consumer<T> setter) {
         try {
             if (value != null) {
@@ -20,7 +24,7 @@ final class Property {
         }
     }
 
-    /** The message leaves out the value, which may hold a password. */
+    /** Returns the exception for an invalid property. It doesn't add the value, which may contain a password. */
     static IllegalStateException wrong(String name, String remedy) {
         return new IllegalStateException("Property sinkron." + name + ": " + remedy);
     }

@@ -12,8 +12,9 @@ import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.Environment;
 
 /**
- * The names of caches and queues in the properties. Outside of brackets, Spring Boot drops characters such as the colon
- * from a map's key, and takes a dot for the key's end.
+ * Recovers the names of caches and queues from property keys such as {@code sinkron.caches.NAME.OPTION}. Unless a map's
+ * key is written in brackets, Spring Boot drops characters such as the colon from it, and treats a dot as the end of
+ * the key.
  */
 @NullMarked
 final class PropertyKeys {
@@ -34,7 +35,10 @@ final class PropertyKeys {
         return renamed;
     }
 
-    /** Fails for a name with a dot, before Spring Boot calls the rest of it an unknown property. */
+    /**
+     * Rejects an unbracketed name that contains a dot. Spring Boot would report the part after the dot as an unknown
+     * property, which is misleading.
+     */
     static void refuseDots(String map, Environment environment) {
         for (String name : unbracketed(map, environment)) {
             if (name.contains(".")) {

@@ -23,8 +23,8 @@ import org.springframework.messaging.handler.annotation.Headers;
  * <p>The method has one parameter: the value, or its {@link Delivery}. A {@code String} is read as UTF-8,
  * {@code byte[]} and {@link Bytes} as they are, and other types by {@link Codecs#json(Type)}. Further parameters have
  * Spring's {@link Header} or {@link Headers}, as in {@code ship(Order order, @Header("tenant") long tenant)}. The
- * message is acknowledged when the method returns, after its transaction. If it throws, the message comes again.
- * A {@link PostponeException} puts it off without a failure.
+ * message is acknowledged when the method returns, after its transaction. If it throws, the message is delivered again.
+ * A {@link PostponeException} postpones the message without counting a failure.
  *
  * <p>The method may also return a {@code CompletableFuture}, a {@code Mono}, a {@code Flux} or a Kotlin {@code Flow},
  * or be a suspending function. The handler's thread then waits for the result, and the message is acknowledged when
@@ -32,10 +32,11 @@ import org.springframework.messaging.handler.annotation.Headers;
  * the {@link #closeTimeout} cancel the result. Kotlin needs kotlinx-coroutines-reactor and kotlin-reflect. A method
  * with {@code @Async} or another result fails the application's start.
  *
- * <p>Spring's {@code Message<Order>} may stand for the value, and a {@code MessageHeaders} parameter gets all headers.
- * In both, Spring sets {@code id} and {@code timestamp} anew for each delivery; {@link Header} reads a sender's headers
- * of these names. A header is optional if it has {@code required = false} or a default, or if its parameter is an
- * {@code Optional} or nullable. An optional {@code boolean} is false without its header. Other primitives need a default.
+ * <p>Spring's {@code Message<Order>} may be used in place of the value, and a {@code MessageHeaders} parameter gets all
+ * headers. In both, Spring sets {@code id} and {@code timestamp} anew for each delivery; {@link Header} reads a
+ * sender's headers of these names. A header is optional if it has {@code required = false} or a default, or if its
+ * parameter is an {@code Optional} or nullable. An optional {@code boolean} is false without its header. Other
+ * primitives need a default.
  *
  * <p>Spring creates a bean early if a configurer or a post-processor needs it, and may then leave out its transactions,
  * locks or caching. A listener that would run without them is not subscribed, and a warning says so.
@@ -44,7 +45,7 @@ import org.springframework.messaging.handler.annotation.Headers;
  * that the properties name. Without one it counts as a failure, because another version of the application may
  * be able to read it.
  *
- * <p>All texts accept placeholders and <code>#{…}</code> expressions. An empty one leaves the default of
+ * <p>All string attributes accept placeholders and <code>#{…}</code> expressions. An empty string keeps the default of
  * {@link ConsumerOptions}. With {@code spring.threads.virtual.enabled} the method runs on virtual threads.
  */
 @NullMarked
@@ -62,10 +63,10 @@ public @interface QueueListener {
     String autoStartup() default "";
 
     /**
-     * Names the exceptions that another attempt won't cure. If the method throws one, also as a cause, the message
-     * becomes a dead letter at once. A queue without a dead-letter queue drops it.
+     * Names the exceptions for which a retry is pointless. If the method throws one, directly or as a cause, the
+     * message goes to the dead-letter queue immediately. A queue without a dead-letter queue drops the message.
      *
-     * @return classes, which include their subclasses
+     * @return the exception classes; their subclasses match too
      */
     Class<? extends Throwable>[] noRetryFor() default {};
 
@@ -76,7 +77,7 @@ public @interface QueueListener {
     String prefetch() default "";
 
     /**
-     * Limits how fast the method is called, over all instances that name a rate for the queue.
+     * Limits how fast the method is called, in total across all instances that set a rate for the queue.
      *
      * @return messages and their period, such as {@code 20/s} or {@code 500/10m}
      * @see ConsumerOptions#rate(int, java.time.Duration)
@@ -89,7 +90,7 @@ public @interface QueueListener {
     /** {@return the longest pause after a failure} */
     String maxRetryDelay() default "";
 
-    /** {@return how long the method may run before it is interrupted and has failed} */
+    /** {@return how long the method may run before it is interrupted and the attempt counts as failed} */
     String handlerTimeout() default "";
 
     /** {@return how long a shutdown waits for the method before it interrupts it} */

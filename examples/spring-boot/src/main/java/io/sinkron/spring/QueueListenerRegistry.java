@@ -21,8 +21,8 @@ public interface QueueListenerRegistry {
     Set<String> ids();
 
     /**
-     * Returns a listener. One that is started before the application has started begins with the others. One that is
-     * stopped stays so when the application's context is stopped and started.
+     * Returns a listener. If you start it while the application is still starting, it begins together with the other
+     * listeners. If you stop it, it stays stopped even when the application context is stopped and started again.
      *
      * @param id see {@link QueueListener#id}
      * @return the listener; its {@code start} and {@code stop} may be repeated

@@ -24,8 +24,9 @@ public final class ReactiveCurrentLock {
     private ReactiveCurrentLock() {}
 
     /**
-     * Returns the lock of the innermost such method. Don't close the lock. The {@code Mono} must become part of the
-     * method's result: a separate {@code subscribe()} or {@code block()} has no context.
+     * Returns the lock of the innermost reactive or suspending {@link WithLock} or {@link RunOnce} method. Don't close
+     * the lock. The {@code Mono} must become part of the method's result: a separate {@code subscribe()} or
+     * {@code block()} has no context.
      *
      * @return the lock; fails with {@link IllegalStateException} if no such method encloses the subscriber
      */

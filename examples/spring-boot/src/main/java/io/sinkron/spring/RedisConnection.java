@@ -8,7 +8,10 @@ import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Gives a member its stores in Redis. Loaded only if the properties name one, so the store may be excluded. */
+/**
+ * Configures a member to keep its queues and caches in Redis. This class is loaded only if {@code sinkron.redis}
+ * properties are set, so other applications may exclude the Redis store from their dependencies.
+ */
 @NullMarked
 final class RedisConnection {
     private RedisOptions options = RedisOptions.DEFAULT;
@@ -30,7 +33,10 @@ final class RedisConnection {
                 time -> options = options.withAcknowledge(options.acknowledge(), time));
     }
 
-    /** Returns the connection, to be closed if no node takes it over. */
+    /**
+     * Connects to Redis and sets the builder's stores. Returns an action that disconnects, for use if the node fails to
+     * start.
+     */
     static Runnable connect(SinkronProperties.Redis set, @Nullable File dataDirectory, Sinkron.Builder builder) {
         RedisOptions options = new RedisConnection(set).options;
         if (set.uri() == null) {

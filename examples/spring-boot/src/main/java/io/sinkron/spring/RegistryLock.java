@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.util.ClassUtils;
 
-/** A lock of the {@link SinkronLockRegistry}. Any object with the same name can unlock it. Thread-safe. */
+/**
+ * A lock of the {@link SinkronLockRegistry}. The holding thread can unlock it through any instance with the same name.
+ * Thread-safe.
+ */
 @NullMarked
 record RegistryLock(LockService locks, String name) implements Lock, InvocationHandler {
     /** Spring Integration 7 has this interface. The starter is compiled against version 6, so a proxy implements it. */
@@ -33,7 +36,7 @@ record RegistryLock(LockService locks, String name) implements Lock, InvocationH
                     ? ClassUtils.resolveClassName(DISTRIBUTED_LOCK, RegistryLock.class.getClassLoader())
                     : null;
 
-    /** The holds of this thread that have a time to live, the latest one last. */
+    /** This thread's lock acquisitions that have a time to live, the most recent one last. */
     private static final ThreadLocal<List<Expiring>> EXPIRING = ThreadLocal.withInitial(ArrayList::new);
 
     private record Expiring(RegistryLock lock, LockHandle handle) {}
@@ -125,7 +128,10 @@ record RegistryLock(LockService locks, String name) implements Lock, InvocationH
         return locks.asLock(name);
     }
 
-    /** A thread may let a hold expire without unlocking it. Its open handle would make the next acquire fail. */
+    /**
+     * Closes this thread's expired handles of this lock. A thread may let a lock expire without unlocking it, and the
+     * open handle would make its next acquisition fail.
+     */
     private void closeExpired() {
         EXPIRING.get().removeIf(hold -> {
             boolean isExpired = hold.lock().equals(this) && !hold.handle().isValid();

@@ -18,16 +18,18 @@ import org.springframework.scheduling.annotation.Scheduled;
  * public void report() { … }
  * </pre>
  *
- * <p>The ticks of {@code cron} are its times. With {@code fixedRate} or {@code fixedDelay}, each interval of that length
- * since 1970 is a tick. A call counts for the latest tick that is due, also if its timer is late or the application
- * makes it. It does nothing if that tick or a later one has begun, or while the job of an earlier one runs. A tick
- * whose job fails is not repeated, but Spring's {@code @Retryable} makes its attempts within the tick. For a job
+ * <p>A <em>tick</em> is a scheduled time of the job. With {@code cron}, the ticks are the times that the expression
+ * matches. With {@code fixedRate} or {@code fixedDelay}, each interval of that length since 1970 is a tick. A call
+ * belongs to the latest tick that is due, even if the scheduler is late or the application calls the method itself. The
+ * call does nothing if that tick or a later one has begun, or while the job is still running for an earlier tick. A
+ * tick whose job fails is not repeated, but Spring's {@code @Retryable} makes its attempts within the tick. For a job
  * that must finish, set {@link #untilDone}.
  *
- * <p>A call waits up to a minute for a cluster that is away. It skips a tick that is more than five minutes ahead of the
- * members' wall clocks. Each run and each skip is logged under this annotation's name, and counted by the observation
- * {@code sinkron.job}. A failed attempt, or a tick that is given up, is the finding {@code job-failed} at that instance
- * for 15 minutes, or until a run succeeds there, or another instance finishes the tick for which it waits.
+ * <p>A call waits up to a minute for a cluster that is unavailable. It skips a tick that is more than five minutes
+ * ahead of the members' wall clocks. Each run and each skip is logged under this annotation's name, and counted by the
+ * observation {@code sinkron.job}. A failed attempt, or a tick that is given up, raises the finding {@code job-failed}
+ * at that instance. The finding ends after 15 minutes, when a run succeeds there, or when another instance finishes the
+ * tick for which this instance is waiting.
  *
  * <p>Operators can see, pause and rerun the job through {@link io.sinkron.lock.JobAdministration}. A rerun calls the
  * method on its scheduler, and repeats the latest tick.
@@ -36,8 +38,8 @@ import org.springframework.scheduling.annotation.Scheduled;
  * a result. Each subscription is then a call, which waits for the lock and for the result on a thread of its own.
  * Values are dropped. While an instance has a call in progress, its further calls of that job are skipped. A cancel
  * counts as an interrupt. At the shutdown Spring cancels a reactive {@code cron} or {@code fixedRate} job without
- * waiting for it, so only {@link #untilDone} gets its tick finished. The lock is in {@link ReactiveCurrentLock}, and
- * transactions within the job keep and check it as they do for {@link WithLock}.
+ * waiting for it, so its tick is finished only if {@link #untilDone} is set. The lock is in
+ * {@link ReactiveCurrentLock}, and transactions within the job keep and check it as they do for {@link WithLock}.
  *
  * @see LockOperations#runOnce(String, long, Consumer)
  * @see CurrentLock
@@ -60,25 +62,27 @@ public @interface RunOnce {
      * the scheduler a thread for each such job ({@code spring.task.scheduling.pool.size}).
      *
      * <p>A long job asks {@code CurrentLock.get().isStopRequested()} between its steps, which is true as soon as the
-     * application begins to shut down. It then hands over by throwing: the call returns, no attempt is used, and a
-     * waiting instance goes on at once. Exclude that exception from {@code @Retryable} and its recovery. A job that the
-     * shutdown interrupts has used an attempt and is not done, unless it clears the interrupt and returns. A call that
-     * only waits for the lock returns within a second of the shutdown, unless a job or a {@link WithLock} method has
-     * made it.
+     * application begins to shut down. The job then hands the tick over by throwing an exception: the call returns, no
+     * attempt is counted, and a waiting instance runs the job immediately. Exclude that exception from
+     * {@code @Retryable} and its recovery. A job that the shutdown interrupts has used an attempt and is not done,
+     * unless it clears the interrupt and returns. A call that only waits for the lock returns within a second of the
+     * shutdown, unless its caller is another job or a {@link WithLock} method.
      *
      * <p>A starting instance takes over the job's latest tick if that has begun and not ended. It does so once it accepts
      * traffic, if scheduling is enabled and all schedules of the job are {@code cron} lines. It never makes up for a tick
      * that no instance has begun.
      *
-     * <p>A full store has no room to record attempts. Each call then counts its own, and a starting instance doesn't find
-     * the unfinished tick.
+     * <p>A cluster whose state is full has no room to record attempts. Each call then counts its own, and a starting
+     * instance doesn't find the unfinished tick.
      *
-     * @return whether a tick counts only when its job has returned, or has had all its attempts
+     * @return whether a tick is finished only when its job has returned normally, or has used all its attempts
      * @see LockOperations#runUntilDone
      */
     boolean untilDone() default false;
 
-    /** {@return how often all instances together begin one tick with {@link #untilDone}: 1 to 100, by default 3} */
+    /**
+     * {@return the maximum attempts at one tick with {@link #untilDone}, across all instances: 1 to 100, by default 3}
+     */
     String maxAttempts() default "";
 
     /** {@return the pause after an attempt that threw, with {@link #untilDone}; by default {@code 10s}} */

@@ -7,12 +7,16 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Interrupts the thread that has created it when the application shuts down, to end its wait for a job's lock. The
- * request stays in the lock's queue until then, so waiting costs the cluster nothing. Thread-safe.
+ * Ends a thread's wait for a job's lock when the application shuts down, by interrupting the thread that has created
+ * the watch. Until then the thread's request stays in the lock's queue, so the thread needn't poll the cluster.
+ * Thread-safe.
  */
 @NullMarked
 final class ShutdownWatch {
-    /** No wait is ended sooner, so that a job still gets a free lock for its next attempt during the shutdown. */
+    /**
+     * The minimum wait before an interrupt, so that a job can still acquire a free lock for its next attempt during the
+     * shutdown.
+     */
     static final Duration GRANT_TIME = Duration.ofSeconds(1);
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
@@ -41,7 +45,10 @@ final class ShutdownWatch {
         }
     }
 
-    /** Ends the watch on the waiting thread, and clears its interrupt. The first call returns whether there was one. */
+    /**
+     * Ends the watch, and clears any interrupt that it has caused. The waiting thread must make this call. Returns true
+     * if the watch has interrupted the thread, but only from the first call.
+     */
     boolean end() {
         synchronized (this) {
             hasEnded = true;

@@ -13,7 +13,8 @@ import org.jspecify.annotations.NullMarked;
  * }
  * </pre>
  *
- * <p>Without properties for members, the builder has a volatile log. A customizer that names members sets their log, too.
+ * <p>If the properties configure no members, the builder's log is kept only in memory. A customizer that sets the
+ * members must therefore set the log, too.
  */
 @NullMarked
 @FunctionalInterface

@@ -13,8 +13,8 @@ import org.springframework.integration.support.locks.LockRegistry;
  * Spring Integration's locks in Sinkron. The starter provides this bean if Spring Integration is on the class path and
  * the application has no other {@link LockRegistry}.
  *
- * <p>The locks are those of {@link LockOperations#asLock}: re-entrant, fair, and without a time to live. After a loss,
- * {@code unlock()} throws {@link ConcurrentModificationException}, as the registries for JDBC and Redis do.
+ * <p>The locks are those of {@link LockOperations#asLock}: re-entrant, fair, and without a time to live. If a lock was
+ * lost, {@code unlock()} throws {@link ConcurrentModificationException}, as the registries for JDBC and Redis do.
  * Thread-safe.
  *
  * <p>With Spring Integration 7 each lock is a {@code DistributedLock}, so a bean may inject this registry as a
@@ -31,19 +31,19 @@ public final class SinkronLockRegistry implements LockRegistry {
     private final String prefix;
 
     /**
-     * Creates a registry whose locks have their keys as names.
+     * Creates a registry that uses each key as the name of its lock.
      *
-     * @param node has the locks
+     * @param node the node that provides the locks
      */
     public SinkronLockRegistry(Sinkron node) {
         this(node, "");
     }
 
     /**
-     * Creates a registry with names of its own, such as for one of several applications in a cluster.
+     * Creates a registry whose lock names have a prefix, for example to separate the applications that share a cluster.
      *
-     * @param node has the locks
-     * @param prefix begins the name of each lock
+     * @param node the node that provides the locks
+     * @param prefix the text to put before each key
      */
     public SinkronLockRegistry(Sinkron node, String prefix) {
         this.locks = node.locks();

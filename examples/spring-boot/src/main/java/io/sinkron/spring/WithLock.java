@@ -42,15 +42,17 @@ import org.jspecify.annotations.NullMarked;
  *     method's body usually runs on the executor of the node's callbacks, or on its caller's coroutine dispatcher.
  * <li>Completion, error and cancel release the lock, and a cancel also ends a wait. The subscriber sees the completion
  *     or the error after the release, or after two seconds if the cluster doesn't answer.
- * <li>A cancelled suspending function or {@code Flow} keeps the lock until its body has ended, and the functions of other
- *     beans that were cancelled with it. Its caller doesn't wait for that. A body that hangs keeps the lock until it is
- *     released by force. The lock covers neither a flow's collector nor a coroutine in another scope. A method that
- *     returns Kotlin's {@code mono} builder counts as any other {@code Mono}, so a cancel releases its lock immediately.
+ * <li>A cancelled suspending function or {@code Flow} keeps the lock until its body has ended, and until the functions
+ *     of other beans that were cancelled with it have ended too. Its caller doesn't wait for that. A body that hangs
+ *     keeps the lock until it is released by force. The lock covers neither a flow's collector nor a coroutine in
+ *     another scope. A method that returns Kotlin's {@code mono} builder counts as any other {@code Mono}, so a cancel
+ *     releases its lock immediately.
  * <li>A call is re-entrant within a reactive method of the same lock, and within a reactive transaction. Concurrent
  *     calls there take turns through a second lock, whose name begins like the first and ends with {@code #} and an id.
  *     A turn ends with its call, and not with the caller's transaction.
  * <li>The lock is held until the caller's transaction and each {@code @Transactional} one within the method have ended,
- *     even after a cancel. If it is lost, they roll back. Until a commit, each value and the completion check the lock.
+ *     even after a cancel. If it is lost, they roll back. Until a transaction commits, the lock is also checked at each
+ *     emitted value and at the completion.
  * <li>The starter doesn't see a {@code TransactionalOperator} or a blocking transaction within the method. These neither
  *     keep nor check the lock. A step of a {@code Mono} or {@code Flux} that ignores a cancel continues without the lock.
  * <li>Blocking and reactive methods are different owners, so one waits for the other even if it is called within it.
@@ -80,7 +82,7 @@ public @interface WithLock {
     LockMode mode() default LockMode.EXCLUSIVE;
 
     /**
-     * Bounds the wait for the lock; then the call fails with {@link LockTimeoutException}.
+     * Limits the wait for the lock. After this time, the call fails with {@link LockTimeoutException}.
      *
      * @return 0 to 10 minutes, such as {@code 500ms}, or a placeholder
      */
