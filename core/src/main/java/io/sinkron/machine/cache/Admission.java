@@ -18,13 +18,18 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps this node's writes from outrunning eviction. Main memory sees a write up to a second late, so each member has
- * a share of the room that the last survey has found, and counts its writes against it: those of loaded values in one
- * account, and those of each bounded cache in another.
+ * Applies backpressure to this member's cache writes, so that they don't fill main memory (the shared store of all
+ * entries) faster than eviction frees it.
  *
- * <p>When a quarter of a share is unsaved, it is written back at once. When a share is used up, writes wait for the
- * next survey with room. If none comes for {@link #STALL_NANOS}, they go on: a bounded cache then exceeds its bound,
- * and a loaded value is refused. Machine only.
+ * <p>Main memory sees a write up to a second late, so it can't enforce a limit itself. Instead, {@link MemoryTrimmer}
+ * regularly measures the free space in a <em>survey</em>, and each member may use an equal <em>share</em> of that
+ * space. A member counts its writes in <em>accounts</em>: one for all values that loaders have produced, and one for
+ * each <em>bounded</em> cache, which is a cache with a size limit. A value is <em>unsaved</em> until main memory has
+ * acknowledged it, and <em>unsent</em> until this class has requested its write-back.
+ *
+ * <p>When the unsent values exceed a quarter of a share, they are written back at once. When a share is used up, writes
+ * wait until a survey finds room. After {@link #STALL_NANOS} without progress they proceed anyway: a bounded cache then
+ * exceeds its bound, and a loaded value is refused. Not thread-safe.
  */
 @NullMarked
 final class Admission {
@@ -37,20 +42,26 @@ final class Admission {
     private final Account loads = new Account();
     private final Map<String, Account> bounded = new LinkedHashMap<>();
 
-    /** The accounts that have unsent values or waiting calls. */
+    /** The accounts that {@link #finish} must visit, because they have waiting calls or too many unsent bytes. */
     private final Set<Account> busy = new LinkedHashSet<>();
 
-    /** By the numbers of their calls. */
+    /** The room that is reserved for updates in progress, by the ids of their calls. */
     private final Map<Long, Reservation> reservations = new HashMap<>();
 
-    /** The writes that have waited here and aren't performed yet, by key. An admitted one may wait for its line again. */
+    /**
+     * The writes that were delayed here and haven't been performed yet, by key. Later writes of the key queue behind
+     * them. A write stays in this map after it is admitted, because it may still have to wait for ownership of the key.
+     */
     private final Map<Bytes, Delayed> delayed = new HashMap<>();
 
     private Set<String> keeping = Set.of();
     private long budgetBytes;
     private boolean isSurveyWanted;
 
-    /** The bytes of loaded values that eviction leaves. If this is 0, it makes no room, and loads don't wait for any. */
+    /**
+     * The size to which eviction reduces the loaded values. If it is 0, eviction can't make room for new loaded values,
+     * so loads don't wait.
+     */
     private long targetBytes;
 
     private static final class Account {
@@ -58,20 +69,20 @@ final class Admission {
         final Set<Line> unsent = new LinkedHashSet<>();
         final PendingCall.Queue waiting = new PendingCall.Queue();
 
-        /** The room of all members together. */
+        /** The free space that the last survey found for this account, before it is divided among the members. */
         long roomBytes = Long.MAX_VALUE;
 
         long unsentBytes;
 
-        /** The bytes that are unsaved, or were saved after the last survey began. */
+        /** The bytes that count against the share: reserved, unsaved, or saved too late for the last survey to see. */
         long openBytes;
 
         long savedBytes;
 
-        /** The size of the last value, which stands for those that aren't known yet. */
+        /** The size of the last written value. It is the estimate for updates whose value isn't known yet. */
         long lastBytes;
 
-        /** The saved bytes that the survey under way includes. */
+        /** The part of {@link #savedBytes} that was saved before the current survey began. */
         long surveyedBytes;
 
         long stalledAt;
@@ -81,21 +92,21 @@ final class Admission {
     /** The writes of one key, of which {@code last} is the furthest back in the account's queue. */
     private record Delayed(Account account, Set<PendingCall> writes, PendingCall last) {}
 
-    /** Room for the value of an update whose change isn't chosen yet. */
+    /** The room reserved for the value that an update's function has not returned yet. */
     private record Reservation(Account account, long bytes) {}
 
     Admission(Context context) {
         this.context = context;
     }
 
-    /** Notes that a survey begins, which sees all that is saved. */
+    /** Notes that a survey begins. Its result will include all bytes that have been saved so far. */
     void surveyBegins() {
         isSurveyWanted = false;
         loads.surveyedBytes = loads.savedBytes;
         bounded.values().forEach(account -> account.surveyedBytes = account.savedBytes);
     }
 
-    /** Takes the result of the survey. */
+    /** Updates the limits and the free space of all accounts from the result of a survey. */
     void surveyed(MemoryRoom room) {
         budgetBytes = room.maxBytes();
         targetBytes = room.targetBytes();
@@ -122,12 +133,15 @@ final class Admission {
         }
     }
 
-    /** Whether a survey would give this node more room soon, or tell it of a new bound. */
+    /** Whether a survey should run soon, because it may give this member more room or reveal a cache's new bound. */
     boolean isSurveyWanted() {
         return isSurveyWanted;
     }
 
-    /** Keeps a write that is about to be performed, if it must wait for room or behind an earlier write of its key. */
+    /**
+     * Queues a write that must wait for room, or behind an earlier write of its key. Returns false if the write may be
+     * performed now.
+     */
     boolean delays(PendingCall call) {
         release(call);
         CacheRequest request = call.request;
@@ -147,7 +161,8 @@ final class Admission {
         if (account.waiting.isEmpty()) {
             progressed(account);
         }
-        // A write that needs no room follows its predecessor directly, or a busy key would never leave the queue.
+        // A write that needs no room is queued directly behind its key's previous write. At the end of the queue, it
+        // would keep a frequently written key in the queue forever.
         if (ahead != null
                 && needsNoRoom(account, call)
                 && (ahead.last.isAdmitted || ahead.last.queue == loads.waiting)) {
@@ -160,12 +175,15 @@ final class Admission {
         return true;
     }
 
-    /** Whether a call is among the waiting loads only to keep its place. */
+    /** Whether a call is queued in the account of loads only to keep its order, and needs no room in that account. */
     private boolean needsNoRoom(Account account, PendingCall call) {
         return account == loads && waitedFor(call) != loads;
     }
 
-    /** An update waits for its cache before its function runs, because the function must not run again for that. */
+    /**
+     * Returns the account in which a call needs room; null if there is none. An update waits for a bounded cache only
+     * before its function has started, because waiting afterwards could force the function to run again.
+     */
     private @Nullable Account waitedFor(PendingCall call) {
         CacheRequest request = call.request;
         if (budgetBytes == 0 || request instanceof CacheRequest.Evict || CacheKeys.isGenerationKey(request.key())) {
@@ -182,7 +200,10 @@ final class Admission {
         return bounded.isEmpty() ? null : bounded.get(CacheKeys.region(key));
     }
 
-    /** Keeps room for an update whose function begins, so that many such updates don't count as none. */
+    /**
+     * Reserves room in a bounded cache for an update whose function is starting. Otherwise any number of concurrent
+     * updates would be admitted, because their values aren't counted until they are written.
+     */
     void reserve(PendingCall call) {
         Account account = boundOf(call.request.key());
         if (account != null) {
@@ -192,7 +213,7 @@ final class Admission {
         }
     }
 
-    /** Ends a call's reservation, and its place ahead of its key's later writes. */
+    /** Frees the room reserved for a call, and stops holding back later writes of its key on its behalf. */
     void release(PendingCall call) {
         delayed.computeIfPresent(
                 call.request.key(), (key, all) -> all.writes.remove(call) && all.writes.isEmpty() ? null : all);
@@ -220,7 +241,10 @@ final class Admission {
         return call.run != null && call.run.change instanceof Change.Replace replace ? replace.value() : Bytes.EMPTY;
     }
 
-    /** Returns about how many bytes a write needs. The put of a client is an update whose limit is the value's size. */
+    /**
+     * Estimates the bytes that a write needs. A client's put arrives as an update whose {@code maxValueBytes} is the
+     * exact size of the value.
+     */
     private long bytes(Account account, PendingCall call) {
         long bytes = StoredKey.bytes(call.request.key(), MemoryValue.ABSENT);
         if (call.request instanceof CacheRequest.Update update && value(call).isEmpty()) {
@@ -231,7 +255,10 @@ final class Admission {
         return bytes + value(call).size();
     }
 
-    /** A value that is larger than a share has room if this node has no other. So has any value of a bounded cache. */
+    /**
+     * Whether a value fits into this member's share. If nothing counts against the share, a larger value fits too: a
+     * loaded value may then use the room of all members, and a bounded cache only needs to have some room left.
+     */
     private boolean hasRoom(Account account, long bytes) {
         return account.openBytes + bytes <= share(account)
                 || (account.openBytes == 0 && (account == loads ? bytes : 1) <= account.roomBytes);
@@ -241,7 +268,10 @@ final class Admission {
         return account.roomBytes / Math.max(1, context.view.members().size());
     }
 
-    /** Returns the budget to name in the refusal of this write; 0 if it isn't refused. */
+    /**
+     * Checks whether a loaded value, or the claim that precedes a load, must be refused for lack of room. Returns the
+     * size limit of main memory to report in the refusal, or 0 if the write is allowed.
+     */
     long refusal(CacheRequest request, MemoryValue current, MemoryValue written) {
         boolean isLoaded = !written.deleted() && CacheKeys.isLoaded(request.key(), written.value());
         boolean grows =
@@ -254,7 +284,7 @@ final class Admission {
         return (bytes > targetBytes || !hasRoom(loads, bytes)) && !keeps(request) ? budgetBytes : 0;
     }
 
-    /** Counts the value that a request has written to its line. */
+    /** Counts a value that has just been written to its line (this member's copy of the key) as unsaved. */
     void written(CacheRequest request, Line line) {
         if (budgetBytes == 0 || request instanceof CacheRequest.Evict || CacheKeys.isGenerationKey(line.key)) {
             return;
@@ -283,7 +313,7 @@ final class Admission {
         }
     }
 
-    /** Notes that a line has no unsaved value any more. */
+    /** Notes that main memory has the latest value of a line (this member's copy of a key). */
     void saved(Line line) {
         if (budgetBytes == 0) {
             return;
@@ -306,10 +336,10 @@ final class Admission {
     }
 
     /**
-     * Ends a turn.
+     * Admits waiting calls and starts early write-backs. Called after each batch of events.
      *
-     * @param admitted takes the calls that wait no longer
-     * @param writeBack takes the lines that must go to main memory at once
+     * @param admitted receives each call that may now proceed
+     * @param writeBack receives each line that must be written to main memory at once
      */
     void finish(Consumer<PendingCall> admitted, Consumer<Line> writeBack) {
         if (busy.isEmpty()) {
@@ -328,7 +358,10 @@ final class Admission {
         }
     }
 
-    /** A line whose older value is on its way stays unsent until a later turn. */
+    /**
+     * Writes back an account's unsent lines. A line whose older value is still being written back is left for a later
+     * call.
+     */
     private static void send(Account account, Consumer<Line> writeBack) {
         for (Line line : List.copyOf(account.unsent)) {
             MemoryValue sent = line.work().writingBack;
@@ -359,7 +392,10 @@ final class Admission {
         }
     }
 
-    /** The timer only causes a turn, whose end admits the calls. */
+    /**
+     * Restarts the time limit of an account's waiting calls. The timer's task is empty, because the timer only has to
+     * wake the event loop, which then calls {@link #finish}.
+     */
     private void progressed(Account account) {
         account.stalledAt = context.now + STALL_NANOS;
         account.timer = context.timers.reschedule(account.timer, account.stalledAt, () -> {});

@@ -6,30 +6,33 @@ import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Tells a message that waits for a busy link or disk from one that was lost. Repeating a whole backlog would multiply
- * the traffic that has caused it. An instance follows one kind of message, such as write-backs.
+ * Decides whether an unanswered message was lost and must be resent, or is only waiting for a busy link or disk.
+ * Resending a whole backlog would multiply the traffic that caused it. An instance tracks one kind of message, such as
+ * write-backs. The backlog is measured in bytes and in <em>lines</em>, which are the cached keys concerned.
  *
- * <p>A peer answers these messages roughly in the order in which they were sent. So one counts as lost when a later one
- * has been answered, or when the peer has stopped answering. A wrong guess costs only time or traffic. Machine only.
+ * <p>A peer answers these messages roughly in the order in which they were sent. A message therefore counts as lost
+ * when a later message has been answered, or when the peer has stopped answering. A wrong guess costs only time or
+ * traffic. Not thread-safe.
  */
 @NullMarked
 final class AnswerOrder {
     /**
-     * With up to this many busy lines, repeating every unanswered message is cheap, and repairs a loss soonest. It must
-     * be less than the calls that an overloaded node keeps in flight, or their repetitions would sustain the overload.
+     * With a backlog of up to this many lines, every unanswered message is resent, which is cheap and repairs a loss
+     * soonest. The number must be below the number of calls that an overloaded node keeps in flight, or resending their
+     * messages would sustain the overload.
      */
     private static final int FEW_LINES = 8;
 
-    /** The same for the bytes of their values. */
+    /** Resending is considered costly if the values in the backlog have more bytes than this. */
     private static final long FEW_BYTES = 1 << 20;
 
     /** A peer that answers within this time has no backlog. */
     private static final long PROMPT_NANOS = CacheOptions.RETRY_NANOS / 2;
 
-    /** Any other peer may be silent for twice as long as its last answer took, up to this time. */
+    /** A peer with a backlog may be silent for twice as long as its last answer took, but at most for this time. */
     private static final long MAX_SILENCE_NANOS = 3_000_000_000L;
 
-    /** The silence that is granted before large values are repeated, unless a loss is evident. */
+    /** How long a peer may be silent before a costly backlog is resent, unless the peer has just lost a message. */
     private static final long COSTLY_SILENCE_NANOS = 800_000_000L;
 
     /** Messages that leave within this time may be answered in any order. */
@@ -44,7 +47,7 @@ final class AnswerOrder {
         long answeredNanos;
         long silenceNanos;
 
-        /** Whether the last answer came promptly after a repetition, so that the first copy was probably lost. */
+        /** Whether the last answer came promptly after a resend, which suggests that the original message was lost. */
         boolean hasLost;
 
         Peer(long now) {
@@ -53,7 +56,10 @@ final class AnswerOrder {
         }
     }
 
-    /** The place of a message among those to its peer. An answer may be that to its first or its last copy. */
+    /**
+     * Tracks one unanswered message. It keeps the times of both the first and the last transmission, because an answer
+     * doesn't reveal which of them it belongs to.
+     */
     static final class Place {
         private final Peer peer;
         private final long firstSentNanos;
@@ -73,7 +79,7 @@ final class AnswerOrder {
             peer.hasLost = isPrompt && lastSentNanos != firstSentNanos;
         }
 
-        /** Decides whether the unanswered message is sent again now, in a backlog of so many lines and bytes. */
+        /** Returns whether to resend the message now, given the size of the backlog, and records the resend if so. */
         boolean repeats(int lines, long bytes, long now) {
             boolean isCostly = bytes > FEW_BYTES && !peer.hasLost;
             long silence = Math.max(peer.silenceNanos, isCostly ? COSTLY_SILENCE_NANOS : 0);
@@ -89,7 +95,7 @@ final class AnswerOrder {
         return new Place(peers.computeIfAbsent(to, first -> new Peer(now)), now);
     }
 
-    /** Forgets the peers of the last view. */
+    /** Forgets what is known about all peers. Called when the set of members changes. */
     void clear() {
         peers.clear();
     }

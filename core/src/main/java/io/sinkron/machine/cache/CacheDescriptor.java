@@ -6,16 +6,19 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The shared description of a named cache, stored in a line of the cache itself. Immutable.
+ * The definition of a named cache that all nodes share. It is stored like a cache entry, under a reserved key of that
+ * cache. Immutable.
  *
- * @param generation part of every entry's key, 1 at least: raising it empties the cache at one instant, at all nodes
- * @param format what every user of the cache must agree on; empty for a cache that was destroyed at feature level 1
+ * @param generation a positive number that is part of every entry's key. Raising it empties the cache atomically on all
+ *     nodes, because the old keys become unreachable
+ * @param format the codecs that all users of the cache must agree on, followed by the {@link Retention} options; empty
+ *     for a cache that was destroyed at feature level 1
  */
 @NullMarked
 public record CacheDescriptor(long generation, String format) {
     private static final byte VERSION = 1;
 
-    /** Returns a version byte, the generation in eight, and the format in UTF-8. */
+    /** Encodes this descriptor as a version byte, the generation in eight bytes, and the format in UTF-8. */
     public Bytes encode() {
         byte[] text = format.getBytes(StandardCharsets.UTF_8);
         return Bytes.wrap(ByteBuffer.allocate(1 + Long.BYTES + text.length)
@@ -36,14 +39,14 @@ public record CacheDescriptor(long generation, String format) {
                 generationOf(bytes), StandardCharsets.UTF_8.decode(text).toString());
     }
 
-    /** Returns the generation in these bytes; 0 if they are no descriptor. */
+    /** Returns the generation of an encoded descriptor; 0 if this release can't read the bytes as one. */
     static long generationOf(Bytes bytes) {
         return bytes.size() <= Long.BYTES || bytes.at(0) != VERSION
                 ? 0
                 : bytes.buffer().getLong(1);
     }
 
-    /** Whether the name is free for any format. */
+    /** Whether the cache was destroyed, so that its name may be reused with any format. */
     public boolean isDestroyed() {
         return format.isEmpty();
     }

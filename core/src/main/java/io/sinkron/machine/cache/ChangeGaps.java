@@ -9,26 +9,31 @@ import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Finds out that a listening node has missed changes, from feature level 4 on. There are two ways to miss one:
+ * Detects that the cache listeners on this node have missed changes, from feature level 4 on. A listening node
+ * repeatedly <em>announces</em> its listeners to all members ({@link CacheMessage.Interest}). Each member is a
+ * <em>writer</em> that notifies the node of the changes that it makes. A change can be missed in two ways:
  *
  * <ul>
- * <li><b>Its notification is lost.</b> Each writer numbers its notifications to a node, and answers each of that node's
- *   announcements with the last number. A number that is still missing after a second is a gap.
- * <li><b>The writer didn't know of the listener.</b> That is a gap if the writer has written before it confirmed the
- *   announcement, and the confirmation took longer than an undisturbed round trip may.
+ *   <li><b>Its notification is lost.</b> Each writer numbers its notifications to a node, and answers each announcement
+ *       with the last number. A number that is still missing after a second is reported as a gap.
+ *   <li><b>The writer didn't know of the listener yet.</b> A gap is reported if the writer took longer than a normal
+ *       round trip to confirm the announcement, and has written in the meantime.
  * </ul>
  *
- * Machine only.
+ * <p>Not thread-safe.
  */
 @NullMarked
 final class ChangeGaps {
-    /** The numbers of one writer begin at a multiple of this. Another multiple follows if it has forgotten the listener. */
+    /**
+     * A writer starts numbering its notifications at a multiple of this value. If it forgets the listening node and
+     * learns of it again, it starts at another multiple.
+     */
     static final long STREAM = 1L << 32;
 
-    /** How long a notification may be overtaken by later ones. */
+    /** How long to wait for a missing notification, which may only be late, before a gap is reported. */
     private static final long PATIENCE_NANOS = 1_000_000_000L;
 
-    /** The most numbers of one writer that are kept beyond a missing one. */
+    /** The most out-of-order numbers that are kept for one writer. Beyond this, a gap is reported at once. */
     private static final int MAX_AHEAD = 1_024;
 
     private final Context context;
@@ -45,7 +50,7 @@ final class ChangeGaps {
         long highest;
         boolean isWatched;
 
-        /** The announcement that the writer has yet to confirm, and since when it is awaited; 0 for none. */
+        /** The generation of the announcement that the writer has yet to confirm; 0 for none. */
         long awaited;
 
         long awaitedNanos;
@@ -67,9 +72,10 @@ final class ChangeGaps {
     }
 
     /**
-     * Expects the members to confirm an announcement.
+     * Starts waiting for the members to confirm an announcement.
      *
-     * @param onlyNew whether members that have confirmed an earlier one are left out
+     * @param generation the number that identifies the announcement
+     * @param onlyNew whether to skip the members that are already known as writers
      */
     void await(long generation, boolean onlyNew) {
         for (Member member : context.view.members()) {
@@ -81,12 +87,15 @@ final class ChangeGaps {
         }
     }
 
-    /** Forgets the writers that have left or restarted. The change of the members is a gap by itself. */
+    /**
+     * Forgets the writers that have left the cluster or restarted. No gap is reported here, because a change of the
+     * members counts as a gap in itself.
+     */
     void viewInstalled() {
         writers.entrySet().removeIf(known -> !context.view.has(known.getKey(), known.getValue().incarnation));
     }
 
-    /** Takes a writer's answer to an announcement. */
+    /** Handles a writer's answer to an announcement, and reports a gap if the writer learned of it too late. */
     void confirmed(NodeId from, ChangesSent answer) {
         Writer writer = writer(from);
         if (writer.awaited != 0 && answer.generation() >= writer.awaited) {
@@ -100,7 +109,7 @@ final class ChangeGaps {
         watch(writer);
     }
 
-    /** Takes the number of a notification that has arrived. */
+    /** Records the number of a notification that has arrived. */
     void arrived(NodeId from, long sequence) {
         Writer writer = writer(from);
         sent(writer, sequence);

@@ -4,7 +4,10 @@ import io.sinkron.common.Timers;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** A line's part of the unsaved bytes, from its first write until main memory has its last. Machine only. */
+/**
+ * What {@link UnsavedBytes} records for one line (this member's copy of a key), from the line's first write until main
+ * memory has its latest value. Not thread-safe.
+ */
 @NullMarked
 final class Charge {
     String cache = "";
@@ -12,18 +15,24 @@ final class Charge {
     /** The size of the value that main memory has. */
     long stored;
 
-    /** Whether the line is rewritten so often that it stays dirty. Waiting for it would be in vain. */
+    /**
+     * Whether the line was written again while its last value was being saved. Such a line may never become clean, so
+     * it doesn't count towards the backlog for which other writes wait.
+     */
     boolean isHot;
 
-    /** The size of a write that may proceed, but still needs the line or its client's value. */
+    /**
+     * The size of a write that was admitted but isn't performed yet, for example because a client has yet to send the
+     * value.
+     */
     long reserved;
 
-    /** The size of the largest write that waits. */
+    /** The size of the largest write of this line that is waiting to be admitted. */
     long wanted;
 
     long urgentAtNanos;
     Timers.@Nullable Timer<Runnable> timer;
 
-    /** The bytes that are counted for the line. */
+    /** The bytes counted against the limits: the size of the unsaved value, or {@link #reserved} if larger. */
     long bytes;
 }

@@ -14,20 +14,29 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads an absent key once for all nodes. A claim is a tombstone with an expiry: readers find no value, and a node that
- * wants to load the key finds that another one does. The claim is in the key's own line, so the protocol that orders
- * all writes of the key also orders claims and loads. A loaded value is written only if the line still has that very
- * claim. So it never replaces a write, a delete or a later claim that came meanwhile.
+ * The rules by which only one node in the cluster loads an absent key. Before it calls the loader, a node writes a
+ * <em>claim</em>, which is a tombstone with an expiry. Readers see the key as absent, and other nodes that want to load
+ * it see that a load is in progress. The claim is stored under the key itself, so it is ordered with all other writes
+ * of the key. The loaded value is written only if the key still holds the same claim, so it never replaces a write, a
+ * delete or a later claim.
  *
- * <p>A load that brings nothing leaves a note for its waiters in the bytes of its tombstone: the claim's version, then
- * the failure in UTF-8. The next claim keeps the note, because it may come before a waiter has looked. Release 0.1.0
- * ignores a tombstone's bytes. Pure functions; they run at the line's owner, while it is the owner.
+ * <p>A load that fails or finds nothing leaves a <em>note</em> for the waiting readers in the bytes of its tombstone:
+ * the claim's version, followed by the failure in UTF-8. The next claim keeps the note, because some readers may not
+ * have seen it yet. Release 0.1.0 ignores a tombstone's bytes.
+ *
+ * <p>These are pure functions. A node may write their result only while it owns the key exclusively.
  */
 @NullMarked
 final class ClaimRules {
     private ClaimRules() {}
 
-    /** Performs a claim, or the request that ends one, on the newest value, as this version, at this cluster time. */
+    /**
+     * Computes the outcome of a {@link Claim}, {@link Fulfil} or {@link Unclaim}.
+     *
+     * @param current the key's latest value
+     * @param next the version to use if the request writes
+     * @param nowMillis the cluster time
+     */
     static Outcome perform(CacheRequest request, MemoryValue current, LineState state, long next, long nowMillis) {
         if (request instanceof Claim claim) {
             CacheAnswer refusal = withoutClaim(claim, current, state, nowMillis);
@@ -53,9 +62,9 @@ final class ClaimRules {
     }
 
     /**
-     * Returns the answer to a claim if there is nothing to claim: the key exists, is being loaded, or the awaited load
-     * has brought nothing. A readable copy is enough for that, and no other copy is invalidated. Returns null if the
-     * key can be claimed, for which this node must own the line.
+     * Returns the answer to a claim that can't be granted: the key exists, is being loaded, or the load that the caller
+     * waited for has produced no value. A read-only copy is enough to find that out, so no other node's copy has to be
+     * invalidated. Returns null if the key can be claimed, which requires exclusive ownership.
      */
     static @Nullable CacheAnswer withoutClaim(Claim claim, MemoryValue current, LineState state, long nowMillis) {
         if (WriteRules.isPresent(current, nowMillis)) {

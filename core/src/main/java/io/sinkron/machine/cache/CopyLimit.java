@@ -2,12 +2,12 @@ package io.sinkron.machine.cache;
 
 import org.jspecify.annotations.NullMarked;
 
-/** The limits for which a node gives up a line, and with it the copies of its clients. */
+/** The size limits that can force a member to evict its copy of a key, or to recall the copies of its clients. */
 @NullMarked
 enum CopyLimit {
     ENTRIES,
-    /** The bytes of the table, or the quarter of them that the loans may take. */
+    /** The member's limit on the bytes of its copies, or the quarter of that limit that {@link Loans} may use. */
     BYTES,
-    /** The entries or bytes of a cache that the node has opened itself. */
+    /** The limit on the entries or bytes of one named cache that the member itself has opened. */
     REGION
 }

@@ -7,20 +7,27 @@ import io.sinkron.common.XxHash64;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Reports a member whose limits keep taking away copies that its clients still need. Evictions alone don't show that,
- * because a scan causes as many. So it remembers a sample of the displaced copies, and counts those that the same client
- * asks for again. Machine only.
+ * Reports a finding when a member's size limits keep forcing it to recall cache copies that its clients still need. The
+ * number of evictions alone doesn't show that, because a scan over many keys causes just as many. This class therefore
+ * remembers a sample of the recalled copies, and counts how many of them the same client requests again. Not
+ * thread-safe.
  */
 @NullMarked
 final class DisplacedCopies {
     private static final int SLOTS = 8_192;
 
-    /** One in so many copies replaces another in the sample, which thus reaches back half a million copies. */
+    /**
+     * When a new copy maps to an occupied slot of the sample, it replaces the old copy only once in this many times.
+     * The sample thus covers about the last half million copies.
+     */
     private static final int REPLACING = 64;
 
     private static final long PERIOD_NANOS = 10_000_000_000L;
 
-    /** A finding needs so many periods in a row, in each of which so many copies and a quarter of the sample return. */
+    /**
+     * The finding is reported after this many consecutive bad periods. A period is bad if clients request sampled
+     * copies again at least {@link #MIN_MISSED} times, and at least a quarter as often as copies are sampled.
+     */
     private static final int PERIODS = 3;
 
     private static final int MIN_MISSED = 16;
@@ -37,7 +44,7 @@ final class DisplacedCopies {
         this.context = context;
     }
 
-    /** Takes a copy that is recalled because of a limit. */
+    /** Records that a client's copy is being recalled because of a limit. */
     void add(long client, Bytes key, CopyLimit limit) {
         if (sample.length == 0) {
             sample = new long[SLOTS];
@@ -54,7 +61,7 @@ final class DisplacedCopies {
         }
     }
 
-    /** Takes a client's read that its own cache could not answer. */
+    /** Records that a client has requested a key, and counts the request if its copy was in the sample. */
     void missed(long client, Bytes key) {
         if (sample.length > 0) {
             long hash = XxHash64.hash(key.array(), client);

@@ -9,18 +9,20 @@ import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Chooses the writes whose save starts at once. If a write is lost, the value that it replaced comes back, unless
- * {@link OutdatedValues} can discard it. Saving early narrows that window from {@link CacheOptions#flushAgeNanos} to the
- * latency of main memory. Hot keys and busy members still gather their writes. Machine only.
+ * Chooses the writes that are saved to main memory at once, instead of after the usual delay. If an unsaved write is
+ * lost with its members, the value that it replaced reappears, unless {@link OutdatedValues} can discard that value.
+ * Saving early shortens the time at risk from {@link CacheOptions#flushAgeNanos}, which is called a <em>period</em>
+ * here, to the latency of main memory. Frequently written keys and busy members keep the usual delay, so that their
+ * writes are still combined. Not thread-safe.
  */
 @NullMarked
 final class EarlySaves {
-    /** With more replacements in one period, a member saves none early until a period has stayed below this. */
+    /** After more replacing writes than this in one period, early saves stop until a whole period has had no more. */
     static final int MAX_PER_PERIOD = 100;
 
     static final int MAX_PER_KEY = 2;
 
-    /** A value counts once more for each of these. */
+    /** A write counts as one additional write for each multiple of this size in its value. */
     private static final int UNIT_BYTES = 8 << 10;
 
     private final Context context;

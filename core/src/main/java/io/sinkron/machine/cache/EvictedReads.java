@@ -5,11 +5,12 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers which lines had been read when they left the table for want of room. Without it, a member with a small table
- * would call an entry unused that it served a moment ago, and main memory would evict it.
+ * Remembers keys that had been read before their copies were evicted from this member's local cache. Eviction from main
+ * memory spares entries that were read recently. Without this record, a member with a small local cache would report an
+ * entry as unused although it has just served it.
  *
- * <p>It keeps hash codes in {@value #SLOTS} slots, so a later key may take the place of an earlier one. A mistake in
- * either direction only changes the order of evictions. Machine only.
+ * <p>Only hash codes are kept, in {@value #SLOTS} slots, so a key may overwrite another or be mistaken for it. Either
+ * error only changes the order of evictions. Not thread-safe.
  */
 @NullMarked
 final class EvictedReads {
@@ -27,7 +28,7 @@ final class EvictedReads {
         hashes[slot(key)] = mark(key);
     }
 
-    /** Returns whether the key was added since the last such question. */
+    /** Removes a key, and returns whether it was present. */
     boolean take(Bytes key) {
         if (hashes == null || hashes[slot(key)] != mark(key)) {
             return false;
@@ -36,7 +37,7 @@ final class EvictedReads {
         return true;
     }
 
-    /** Never 0, which stands for a free slot. */
+    /** Returns the hash code to store for a key. It is never 0, because 0 denotes a free slot. */
     private static int mark(Bytes key) {
         return key.hashCode() == 0 ? 1 : key.hashCode();
     }

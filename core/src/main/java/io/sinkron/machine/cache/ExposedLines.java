@@ -10,19 +10,20 @@ import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The dirty lines that a new view leaves on fewer than two of its owners. Their writer reports the view as installed
- * only when each is in main memory, or on two owners again. Otherwise the loss of one more member would lose the value, and
- * no view would notice, because each has lost only one.
+ * Tracks the unsaved values that a change of the view (the set of members that serve keys) leaves on fewer than two
+ * serving members. Such a line, which is this member's copy of a key, is <em>exposed</em>. This member confirms the new
+ * view only when each exposed value is in main memory, or on two serving members again. Otherwise the failure of one
+ * more member would lose the value unnoticed, because a loss is suspected only when a single view loses two members.
  *
- * <p>There is no home until the view is active, so the values go directly to main memory, in the previous epoch. Machine
- * only.
+ * <p>Values are normally saved through the member that is their key's home, but keys have no home until the new view is
+ * active. These values therefore go directly to main memory, with the epoch of the previous view. Not thread-safe.
  */
 @NullMarked
 final class ExposedLines {
     private final Context context;
     private final Map<Bytes, MemoryOp.PutIfNewer> saves = new HashMap<>();
 
-    /** The lines whose save has not begun. */
+    /** The keys of the exposed lines that have not been sent to main memory yet. */
     private final Set<Bytes> unsent = new HashSet<>();
 
     ExposedLines(Context context) {
@@ -37,7 +38,7 @@ final class ExposedLines {
         return !saves.isEmpty() && saves.containsKey(line.key);
     }
 
-    /** Makes the view wait for a line. */
+    /** Records a line as exposed, which delays this member's confirmation of the new view. */
     void add(Line line) {
         MemoryOp.PutIfNewer save = new MemoryOp.PutIfNewer(line.key, context.epoch() - 1, line.value);
         if (saves.putIfAbsent(line.key, save) == null) {
@@ -45,7 +46,7 @@ final class ExposedLines {
         }
     }
 
-    /** Starts to save a line if it is exposed, unless that has begun. */
+    /** Sends an exposed line's value to main memory, unless it has been sent already. Ignores other lines. */
     void save(Line line) {
         MemoryOp.PutIfNewer save = saves.get(line.key);
         if (save != null && unsent.remove(line.key)) {
@@ -57,7 +58,10 @@ final class ExposedLines {
         return new MemoryUse.Secure(save.epoch(), save.key(), save.value().version());
     }
 
-    /** Stops waiting for a line. The answer to its save is ignored, because the view may be active by then. */
+    /**
+     * Stops treating a line as exposed. A later answer to its save is ignored, because the new view may be active by
+     * then.
+     */
     void remove(Line line) {
         if (!saves.isEmpty()) {
             saves.remove(line.key);
@@ -65,7 +69,7 @@ final class ExposedLines {
         }
     }
 
-    /** Ends a save that main memory has answered. Returns whether the view was still waiting for it. */
+    /** Handles main memory's answer to a save. Returns whether the new view was still waiting for that save. */
     boolean answered(MemoryUse.Secure use) {
         return isAwaited(use) && saves.remove(use.key()) != null;
     }

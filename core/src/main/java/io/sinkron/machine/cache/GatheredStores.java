@@ -14,31 +14,41 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A home's writes to main memory that no call waits for: backed-up values that readers have got already. They gather
- * for a moment, so that many share one log entry. To the protocol this looks like a slow main memory: the writer and
- * its backup keep the value, and the transaction stays open and serves further readers.
+ * Batches the writes to main memory that no call is waiting for, so that many of them share one log entry. It is used
+ * by a key's <em>home</em>, the member that orders the requests for the key. The values concerned have a backup, and
+ * have already been passed to their readers. To the cache protocol, the delay looks like a slow main memory: the writer
+ * and its backup keep the value, and the home's transaction stays open and serves further readers.
  *
- * <p>No call waits for the timer (rule W2). The home {@linkplain #hurry hurries} a line when a request waits for it, or
- * when its writer sends a {@link CacheMessage.WriteBack}. That call waits for a write that could have begun earlier, so
- * the line's next values don't gather for a while. Machine only.
+ * <p>No call may wait for a batch (rule W2 in {@code docs/internals/cache.md}). The home therefore calls {@link #hurry}
+ * when a request has to wait for the key, or when the writer sends a {@link CacheMessage.WriteBack}. Batching has then
+ * delayed a call, so the key's next values are not batched for a while. Not thread-safe.
  */
 @NullMarked
 final class GatheredStores {
-    /** How long a value waits at most; far less than {@link CacheOptions#RETRY_NANOS}. */
+    /** The longest delay of a value. It is far below {@link CacheOptions#RETRY_NANOS}, so it causes no resends. */
     static final long GATHER_NANOS = 50_000_000;
 
-    /** The most values that wait. */
+    /** The most values in one batch. */
     static final int MAX_VALUES = 256;
 
-    /** A larger value fills a log entry by itself, and its writer should not have to send it twice. */
+    /**
+     * Larger values aren't batched. They gain nothing from sharing a log entry, and are costly to resend if they are
+     * delayed.
+     */
     static final int MAX_VALUE_BYTES = 8 << 10;
 
     private static final int MAX_HURRIED = 4_096;
 
     private final Context context;
-    /** A line has one value here at most, because its transaction lasts until the value is stored. */
+    /**
+     * The current batch. It has at most one value for each key, because the home's transaction for a key lasts until
+     * the value is stored.
+     */
     private final Map<Bytes, Store> waiting = new LinkedHashMap<>();
-    /** The lines that were hurried within {@link CacheOptions#flushAgeNanos}. */
+    /**
+     * The keys that were passed to {@link #hurry} recently, and aren't batched. The set is cleared after
+     * {@link CacheOptions#flushAgeNanos}.
+     */
     private final Set<Bytes> hurried = new HashSet<>();
 
     private Timers.@Nullable Timer<Runnable> timer;
@@ -49,15 +59,18 @@ final class GatheredStores {
         this.context = context;
     }
 
-    /** Whether a home may let this value wait. A writer of release 0.1.0 would not ask it to hurry. */
+    /**
+     * Whether a value may be batched. Nothing is batched at feature level 1, because a writer of release 0.1.0 doesn't
+     * tell the home when a call is waiting.
+     */
     static boolean mayGather(Context context, MemoryValue value) {
         return context.level >= FeatureLevel.V2 && value.value().size() <= MAX_VALUE_BYTES;
     }
 
     /**
-     * Writes a value to main memory. If it goes at once, the gathered values go with it.
+     * Writes a value to main memory, either with the next batch or at once. An immediate write also flushes the batch.
      *
-     * @param mayWait whether no call waits for it
+     * @param mayWait true if no call is waiting for the write
      */
     void store(MemoryOp.PutIfNewer op, MemoryUse use, boolean mayWait) {
         boolean gathers = mayWait
@@ -73,7 +86,7 @@ final class GatheredStores {
         }
     }
 
-    /** Writes the gathered values at once if this line's is among them. */
+    /** Flushes the batch if it contains a value of this key, and stops batching that key for a while. */
     void hurry(Bytes key) {
         if (!waiting.containsKey(key)) {
             return;
@@ -92,7 +105,10 @@ final class GatheredStores {
         clear();
     }
 
-    /** Drops the gathered values. In a new view, their writers or backups send them again. */
+    /**
+     * Discards the batch. This is safe when the members change, because the writers or their backups then send the
+     * values again.
+     */
     void clear() {
         waiting.clear();
         context.timers.cancel(timer);

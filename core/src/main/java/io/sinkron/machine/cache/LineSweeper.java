@@ -10,12 +10,13 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frees the lines that no read can reach any more: void lines, and the entries of a cache that was emptied. It visits a
- * slice of them at once, and the rest in later turns. Machine only.
+ * Frees the lines (local copies of keys) that no read can reach any more. These are <em>void</em> lines, which
+ * {@link LineTable#voidAllBut} has invalidated in bulk, and the entries of a cache that was cleared. The work is done
+ * in slices, so that a large table doesn't block the event loop. Not thread-safe.
  */
 @NullMarked
 final class LineSweeper {
-    /** The most lines that one turn visits. */
+    /** The most lines that are visited in one slice. */
     static final int SLICE = 4_096;
 
     private static final long PAUSE_NANOS = 1_000_000;
@@ -26,7 +27,7 @@ final class LineSweeper {
     private final LineRequests requests;
     private final Consumer<Line> release;
 
-    /** The emptied caches whose walks haven't begun. */
+    /** The cleared caches that have yet to be searched for entries, by name. */
     private final Map<String, Walk> waiting = new LinkedHashMap<>();
 
     private @Nullable Walk walk;
@@ -35,7 +36,7 @@ final class LineSweeper {
     /** A search for the entries of a cache, among the lines that were not used since it was emptied. */
     private record Walk(String cache, Region<Line> region, long lastUse) {}
 
-    /** @param release lets an evictable line go */
+    /** @param release removes an evictable line from the table */
     LineSweeper(Context context, LineTable lines, Capacity capacity, LineRequests requests, Consumer<Line> release) {
         this.context = context;
         this.lines = lines;
@@ -44,13 +45,19 @@ final class LineSweeper {
         this.release = release;
     }
 
-    /** Gives up every line without outstanding work. The caller has ended the loans, and hidden the other lines. */
+    /**
+     * Invalidates all lines that have no work in progress, and starts to free them. The caller must already have dealt
+     * with the copies lent to clients, and hidden the values of the remaining lines from readers.
+     */
     void voidIdleLines() {
         lines.voidAllBut(requests.busy());
         sweep();
     }
 
-    /** Lets the entries of the cache with this descriptor go, because its generation ends. They aren't evictions. */
+    /**
+     * Starts to free the entries of the cache with this descriptor key, because the cache is being cleared or
+     * destroyed. They don't count as evictions.
+     */
     void empty(Bytes descriptor) {
         String cache = CacheKeys.region(descriptor);
         waiting.put(cache, new Walk(cache, capacity.regionOf(descriptor), capacity.uses()));
@@ -58,7 +65,7 @@ final class LineSweeper {
             sweep();
         }
         if (isScheduled) {
-            // Calls may be waiting for these.
+            // Release the cache's busy lines without waiting for the sweep, because calls may be waiting for them.
             List.copyOf(requests.busy()).forEach(line -> releaseIfOf(cache, line));
         }
     }
@@ -105,7 +112,7 @@ final class LineSweeper {
         }
     }
 
-    /** Runs a step in a later turn. */
+    /** Runs a step after a short pause, so that the event loop can handle other events first. */
     void later(Runnable step) {
         context.timers.schedule(context.now + PAUSE_NANOS, step);
     }

@@ -14,15 +14,16 @@ import java.util.Arrays;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The time at which a value of a named cache was loaded, from which its refresh counts. A {@linkplain #FLAG flag} in the
- * value's first byte says that its last eight bytes are that cluster time.
+ * Reads and removes the load time in a value of a named cache. The load time determines when the entry is refreshed. If
+ * the {@link #FLAG} is set in the value's first byte, the last eight bytes are the cluster time of the load.
  *
- * <p>Earlier releases refuse a value with this flag. No member of such a release is left at {@link #LEVEL}, but its
- * clients may be, so their members remove the time from all that they send them. Pure functions.
+ * <p>Releases before {@link #LEVEL} reject a value with this flag. Once the cluster is at that level, no member runs
+ * such a release, but clients still may. A member therefore removes the time from every value that it sends to such a
+ * client. Pure functions.
  */
 @NullMarked
 public final class LoadTimes {
-    /** The feature level from which values have the time. */
+    /** The feature level from which loaded values may carry their load time. */
     public static final int LEVEL = FeatureLevel.V4;
 
     /** The flag of a value that ends with the time of its load. */
@@ -40,7 +41,7 @@ public final class LoadTimes {
         return ByteBuffer.wrap(value.array()).getLong(value.size() - Long.BYTES);
     }
 
-    /** Returns the value of a line as the releases before {@link #LEVEL} write it. */
+    /** Returns a key's value without its load time, as the releases before {@link #LEVEL} would write it. */
     static Bytes without(Bytes key, Bytes value) {
         if (CacheKeys.generation(key) == 0 || !isIn(value)) {
             return value;

@@ -7,8 +7,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lines that one client has borrowed, each with the low 32 bits of its loan's number. It is a hash table with linear
- * probing, because a map's entries and boxes would take six times the heap. Machine only.
+ * Maps each line (cached key) that one client has borrowed to the low 32 bits of the loan's number. It is a hash table
+ * with linear probing, because the entries and boxed numbers of a {@code HashMap} would take six times the heap. Not
+ * thread-safe.
  *
  * @param <L> the type of the lines
  */
@@ -45,12 +46,15 @@ final class LoanTable<L extends LoanTable.Hashed> {
         }
     }
 
-    /** Removes a line that the table contains. Later lines move up, because a gap would end the search for them. */
+    /**
+     * Removes a line that the table contains. Later lines are shifted into the gap, because a lookup stops at the first
+     * empty slot.
+     */
     void remove(L line) {
         int gap = slot(line);
         int slot = next(gap);
         for (Hashed later = lines[slot]; later != null; slot = next(slot), later = lines[slot]) {
-            // Unsigned, the differences are ordered like the distances around the end of the table.
+            // Move the line unless its first slot lies after the gap. Comparing unsigned handles the wrap-around.
             if (Integer.compareUnsigned(slot - firstSlot(later), slot - gap) >= 0) {
                 lines[gap] = later;
                 loans[gap] = loans[slot];
@@ -64,7 +68,7 @@ final class LoanTable<L extends LoanTable.Hashed> {
         }
     }
 
-    /** Returns the lines whose loans match. */
+    /** Returns the lines whose loan numbers satisfy the predicate. */
     @SuppressWarnings("unchecked") // only put adds lines
     List<L> lines(IntPredicate isWanted) {
         List<L> found = new ArrayList<>();

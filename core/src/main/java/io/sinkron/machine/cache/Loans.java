@@ -26,32 +26,43 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The copies that this member has lent to its clients. To other members they are part of this member's copy: while a
- * line is being recalled, this member performs no write of it and answers no snoop for it. That looks like a slow
- * network, so the protocol between members doesn't depend on it.
+ * Tracks the copies of its lines (cached keys) that this member has lent to clients, and <em>recalls</em> them when
+ * they must no longer be read. {@link BorrowedLines} is the client's side.
  *
- * <p>A recall ends with the client's confirmation, or with the lease that the client had <em>when the recall was
- * sent</em>. A later lease follows the recall on the connection, so the client has dropped the copy before it can use
- * that lease. For the same reason a client keeps its other copies over a gap between two leases, and a silent client is
- * waited for only once. Machine only.
+ * <p>To other members, the lent copies are part of this member's own copy. While a line is being recalled, this member
+ * doesn't write it, and doesn't answer a {@link Snoop}, which asks it to give up the line or its right to write. That
+ * delay looks like a slow network, so the protocol between members needs no rules for clients.
+ *
+ * <p>A client reads its copies only while it has a lease. A recall is complete when the client confirms it, or when the
+ * lease expires that the client had <em>when the recall was sent</em>. Any later lease arrives after the recall, so the
+ * client has dropped the copy before it can use that lease. For the same reason, a client may keep its other copies
+ * between two leases, and an unresponsive client delays writes only once. Not thread-safe.
  */
 @NullMarked
 final class Loans {
     /**
-     * The longest lease of a client. A view waits for recalls, and a member that takes two seconds to install it is
-     * excluded.
+     * The longest lease of a client. It must be short, because a member waits for its recalls before it confirms a new
+     * view (set of members), and is excluded if that takes two seconds.
      */
     static final long MAX_LEASE_NANOS = 1_000_000_000L;
 
-    /** The approximate heap of a lent line, without its holders. Loans may take a quarter of the table's bytes. */
+    /**
+     * The approximate heap used to track a lent line, not counting its holders. All loans together may use a quarter of
+     * {@link CacheOptions#maxBytes}.
+     */
     private static final int LINE_BYTES = 112;
 
-    /** After so many recalls within a period, those that no write waits for are postponed. */
+    /**
+     * After this many recalls within {@link #PERIOD_NANOS}, further recalls are postponed unless a call waits for them.
+     */
     static final int PERIOD_RECALLS = 4_096;
 
     static final long PERIOD_NANOS = 20_000_000L;
 
-    /** The most postponed recalls that are sent for a new view. If more remain, all copies are recalled together. */
+    /**
+     * The most postponed recalls that are sent individually when the members change. If more remain, {@link #recallAll}
+     * is used.
+     */
     static final int VIEW_RECALLS = 65_536;
 
     private final Context context;
@@ -61,13 +72,16 @@ final class Loans {
     private final Map<Long, Borrower> borrowers = new LinkedHashMap<>();
     /** The borrowers by their bits in {@link Lent#holders}; null where a bit is free. */
     private final List<@Nullable Borrower> byBit = new ArrayList<>();
-    /** The lines with holders, the one that was lent first at the beginning. */
+    /** The lines that are lent to at least one client, in the order in which they were first lent. */
     private final Map<Bytes, Lent> lent = new LinkedHashMap<>();
-    /** The lines that clients may still read, though they were recalled. None of them is lent meanwhile. */
+    /**
+     * The lines whose recall is not complete, so that clients may still read them. They aren't lent again meanwhile.
+     */
     private final Map<Bytes, Lent> recalling = new HashMap<>();
     /**
-     * The lent lines that this member has dropped and not yet recalled. Clearing a cache would otherwise send a message
-     * for every copy in one step. Any event that must wait for such a recall begins it at once.
+     * The lent lines that this member has dropped but not yet recalled. Recalls are spread over time, because clearing
+     * a cache would otherwise send a message for every copy at once. An event that has to wait for a postponed recall
+     * starts it immediately.
      */
     private final Set<Bytes> postponed = new LinkedHashSet<>();
 
@@ -81,19 +95,22 @@ final class Loans {
     private long lentLineBytes;
     private int lentCopies;
     private int recalledCopies;
-    /** The last recall that the installed view waits for, and how many copies are missing up to it. */
+    /**
+     * The number of the last loan or recall before the latest change of the members. The new view waits for all recalls
+     * up to this number, and {@link #viewCopies} counts their outstanding copies.
+     */
     private long viewRecall;
 
     private int viewCopies;
     private boolean isClosed;
 
-    /** A client's connection. */
+    /** The loans, open recalls and lease of one client connection. */
     private static final class Borrower {
         final long client;
         final int bit;
         LoanTable<Lent> loans = new LoanTable<>();
         final ArrayDeque<Open> recalls = new ArrayDeque<>(1);
-        /** When its last lease is over. */
+        /** The time when the client's latest lease expires. */
         long until;
 
         Timers.@Nullable Timer<Runnable> timer;
@@ -108,13 +125,13 @@ final class Loans {
     /** A recall that isn't confirmed. */
     private record Open(long number, List<Lent> keys, long until) {}
 
-    /** A line that clients may read. A key has at most one, which is in {@link #lent}, {@link #recalling} or both. */
+    /** The loans of one line. A key has at most one such object, in {@link #lent}, {@link #recalling} or both. */
     private static final class Lent implements LoanTable.Hashed {
         final Bytes key;
         final int hash;
-        /** The borrowers that have this line in their tables; meaningless once it has left {@link Loans#lent}. */
+        /** The bits of the borrowers that have a copy. Meaningless once the line has left {@link Loans#lent}. */
         final BitSet holders = new BitSet();
-        /** The copies whose recall is open. */
+        /** The number of this line's copies whose recall is not complete. */
         int recalled;
 
         @Nullable
@@ -138,8 +155,8 @@ final class Loans {
     private record Waiting(NodeId home, Snoop snoop) {}
 
     /**
-     * @param freed takes the key of a line whose recall has ended
-     * @param answer answers a snoop of a home
+     * @param freed receives the key of each line whose recall is complete
+     * @param answer answers a deferred snoop, given the member that sent it
      */
     Loans(Context context, LineTable lines, Consumer<Bytes> freed, BiConsumer<NodeId, Snoop> answer) {
         this.context = context;
@@ -177,7 +194,10 @@ final class Loans {
         return nanos;
     }
 
-    /** Lends a line if readers see its newest value, no write waits for it, and it has at most so many bytes. */
+    /**
+     * Lends a client a copy of a line. Returns empty if the line's newest value isn't readable, a write is waiting for
+     * it, it is being recalled, its value exceeds {@code room} bytes, or the loans have used up their memory.
+     */
     Optional<Copy> lend(long client, Bytes key, int room) {
         Line line = context.isServing && !isClosed ? lines.get(key) : null;
         recallIfPostponed(key);
@@ -230,7 +250,10 @@ final class Loans {
         }
     }
 
-    /** Takes a client's read that its own cache could not answer. */
+    /**
+     * Notes that a client had no usable copy of a key, so that {@link DisplacedCopies} can detect a cache that is too
+     * small.
+     */
     void missed(long client, Bytes key) {
         displaced.missed(client, key);
     }
@@ -241,7 +264,10 @@ final class Loans {
                 && !(line.hasWaiting() && line.work().waiting.hasStores());
     }
 
-    /** Call this after every event of a line: recalls it if this member has lost it or wants to write it. */
+    /**
+     * Recalls a line's copies if this member can no longer read the line, or wants to write it. Must be called after
+     * every event of a line.
+     */
     void settled(Line line) {
         Lent copies = lent.isEmpty() || isSettled(line) ? null : lent.get(line.key);
         if (copies == null) {
@@ -256,7 +282,9 @@ final class Loans {
         }
     }
 
-    /** Counts the recalls of a line toward the present period, unless it has had so many. */
+    /**
+     * Returns whether the current period has had fewer than {@code most} recalls, and if so counts those of this line.
+     */
     private boolean mayRecall(Lent line, int most) {
         if (periodRecalls == 0 || context.now - periodStart >= PERIOD_NANOS) {
             periodStart = context.now;
@@ -298,13 +326,17 @@ final class Loans {
         return !recalling.isEmpty() && recalling.containsKey(key);
     }
 
-    /** Recalls a line for another member's write. Returns whether the snoop is answered later. */
+    /**
+     * Recalls a line's copies if another member's snoop requires it. Returns true if a recall is in progress, in which
+     * case the snoop is answered when the recall is complete.
+     */
     boolean defers(NodeId home, Snoop snoop) {
         // planted: client-02
         if (snoop.exclusive()) {
             recall(snoop.key());
         }
-        // This member will say that it has no copy, so even a reader may get the right to write.
+        // A postponed recall can't wait even for a reader's snoop. This member has dropped the line and will answer
+        // that it has no copy, so the reader may be granted the right to write.
         recallIfPostponed(snoop.key());
         Lent line = recalling.get(snoop.key());
         if (line == null) {
@@ -333,7 +365,9 @@ final class Loans {
         }
     }
 
-    /** Recalls all lines, with one message to each client. It visits only the copies of clients that have a lease. */
+    /**
+     * Recalls all copies, with one message to each client. Only the copies of clients that have a lease are waited for.
+     */
     void recallAll() {
         lent.clear();
         postponed.clear();
@@ -350,7 +384,10 @@ final class Loans {
         }
     }
 
-    /** Waits for the recall with the last number, unless the client has no lease. */
+    /**
+     * Starts waiting for the recall that was numbered last. A client without a lease can't read its copies, and isn't
+     * waited for.
+     */
     private void await(Borrower borrower, List<Lent> keys) {
         if (context.now - borrower.until >= 0) {
             return;
@@ -375,7 +412,7 @@ final class Loans {
         }
     }
 
-    /** Takes a client's confirmation of the recalls up to this number. */
+    /** Handles a client's confirmation of all recalls up to this number. */
     void recalled(long client, long upTo) {
         Borrower borrower = borrowers.get(client);
         if (borrower != null) {
@@ -383,7 +420,7 @@ final class Loans {
         }
     }
 
-    /** Ends the recalls up to a number, and those whose lease is over. */
+    /** Completes a client's recalls up to a number, and those for which its lease has expired. */
     private void end(Borrower borrower, long upTo) {
         long last = Math.min(upTo, number);
         for (Open first = borrower.recalls.peek();
@@ -397,7 +434,10 @@ final class Loans {
         arm(borrower);
     }
 
-    /** This member's writes come before the snoop, as they do after a grant, so that contended writes make progress. */
+    /**
+     * Counts one recalled copy as returned. After the last copy, this member's waiting writes run before the deferred
+     * snoop is answered, so that they make progress even if other members compete for the key.
+     */
     private void cameBack(Lent line) {
         if (--line.recalled == 0) {
             Waiting waiting = line.snoop;
@@ -410,7 +450,7 @@ final class Loans {
         }
     }
 
-    /** Passes on the keys of those of a client's copies that have these loans, or loans with the same low 32 bits. */
+    /** Passes the keys of a client's loans with these numbers to the action. Only the low 32 bits are compared. */
     void forEachKey(long client, List<Long> loans, Consumer<Bytes> action) {
         Borrower borrower = borrowers.get(client);
         if (borrower != null) {
@@ -420,8 +460,9 @@ final class Loans {
     }
 
     /**
-     * Takes a copy that a client has dropped by itself. A loan that is 2³² numbers old can't be told from a later one
-     * of the same line, so it stays until it is recalled.
+     * Ends a loan whose copy the client has dropped without a recall. Only the low 32 bits of a loan's number are
+     * stored, so a loan that is 2³² or more numbers old could be confused with a later loan of the same line. Such a
+     * loan stays until it is recalled.
      */
     void returned(long client, Bytes key, long loan) {
         Borrower borrower = borrowers.get(client);
@@ -452,7 +493,10 @@ final class Loans {
         }
     }
 
-    /** Forgets a client whose connection has ended. It may not know that, and read its copies until its lease ends. */
+    /**
+     * Forgets a client whose connection has ended. Its copies count as being recalled until its lease expires, because
+     * the client may not have noticed the end, and may still read them.
+     */
     void gone(long client) {
         Borrower borrower = borrowers.remove(client);
         if (borrower == null) {
@@ -470,8 +514,8 @@ final class Loans {
     }
 
     /**
-     * Makes the view that is being installed wait for the recalls so far. It may have lost the value of a copy that was
-     * given up for it, and no snoop would announce that.
+     * Makes the new view (set of members) wait for all recalls so far, including postponed ones. The change of members
+     * may have lost a value of which a client still has a copy, and no snoop would invalidate that copy later.
      */
     void viewInstalled() {
         recallPostponed(VIEW_RECALLS);
@@ -482,7 +526,7 @@ final class Loans {
         viewCopies = recalledCopies;
     }
 
-    /** Whether the installed view must not be reported yet. */
+    /** Whether this member must delay its confirmation of the new view, because earlier recalls are not complete. */
     boolean delaysView() {
         return viewCopies > 0;
     }

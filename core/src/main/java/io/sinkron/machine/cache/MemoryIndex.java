@@ -14,9 +14,13 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sizes of the caches in a {@link MemoryTable}, the order of their entries, and the dead keys. The sizes and the
- * dead keys follow from the table's content, so they are equal at all replicas. The order and the counts of evictions
- * are this replica's own: no command depends on them, and no snapshot has them. Machine only.
+ * The index that eviction uses for a {@link MemoryTable}. It tracks the size of each cache, the order in which its
+ * entries would be evicted, and the <em>dead</em> keys, which are tombstones that only keep older values from being
+ * written back.
+ *
+ * <p>The sizes and the dead keys follow from the table's content, so they are equal at all replicas. The order and the
+ * eviction counts may differ between replicas: no command depends on them, and they are not in snapshots. Not
+ * thread-safe.
  */
 @NullMarked
 final class MemoryIndex {
@@ -32,7 +36,7 @@ final class MemoryIndex {
         final Order loaded = new Order();
         final Order put = new Order();
 
-        /** Null without a descriptor. */
+        /** The cache's eviction options; null if the table has no descriptor for the cache. */
         @Nullable
         Retention retention;
 
@@ -87,7 +91,7 @@ final class MemoryIndex {
         }
     }
 
-    /** Takes a key after its value has changed. */
+    /** Adds a key to the index. Call it after the key's value has changed. */
     void add(StoredKey stored) {
         if (stored.value.deleted()) {
             deadBytes += stored.value.isDead() && dead.add(stored) ? stored.bytes() : 0;
@@ -105,7 +109,7 @@ final class MemoryIndex {
     }
 
     /**
-     * Takes a key before its value changes, or before it is forgotten.
+     * Removes a key from the index. Call it before the key's value changes, or before the key leaves the table.
      *
      * @param isEvicted whether the change is an eviction
      */
@@ -130,7 +134,7 @@ final class MemoryIndex {
         }
     }
 
-    /** Moves an entry to the end of its order. */
+    /** Moves an entry to the newest end of its list, so that it is evicted last. */
     void spare(StoredKey stored) {
         Cache cache = caches.get(CacheKeys.region(stored.key));
         if (cache != null && !stored.value.deleted() && !CacheKeys.isGenerationKey(stored.key)) {

@@ -11,18 +11,21 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The rules that say what must leave main memory, and how much may still come. Loaded values have two marks, in parts of
- * the size at which the store refuses data:
+ * Computes, from one measurement of main memory, how much must be evicted and how much more may be written. Immutable.
  *
- * <pre>
- *   mark     at most   and leaves free   beyond it
- *   target   3/8       3/16              the cache with most loaded bytes loses its oldest loaded values
- *   limit    15/32     1/16              no further value is stored; dead keys count for this mark, too
- * </pre>
+ * <p>Values that loaders have produced can be evicted, and have two thresholds, given here as fractions of the store's
+ * capacity. Both thresholds fall as other data grows.
  *
- * <p>The limit is below a half, because other members' unsaved values aren't seen. Loaded values give way while other
- * data grows. A bounded cache loses its oldest entries beyond its bound. Each eviction goes a little below its mark, so
- * that one step takes many entries. Immutable.
+ * <ul>
+ *   <li>The <em>target</em> is at most 3/8, and leaves 3/16 of the store free. Above it, the cache with the most loaded
+ *       bytes loses its oldest loaded values.
+ *   <li>The <em>limit</em> is at most 15/32, and leaves 1/16 free. Above it, no further loaded value is stored.
+ *       Tombstones that are no longer needed ({@link MemoryUsage#dead}) also count towards it. It is below one half, to
+ *       leave a margin for values that other members have not saved yet.
+ * </ul>
+ *
+ * <p>A <em>bounded</em> cache has a size limit of its own, above which it loses its oldest entries. Each eviction goes
+ * a little below its threshold, so that one round removes many entries.
  */
 @NullMarked
 final class MemoryRoom {
@@ -35,15 +38,15 @@ final class MemoryRoom {
     private final long limitBytes;
 
     /**
-     * Bytes of a cache that must leave.
+     * The amount that must be evicted from one cache.
      *
-     * @param onlyLoaded whether entries that were put stay
-     * @param bytes with the margin by which an eviction goes below its mark
-     * @param leastBytes without that margin
+     * @param onlyLoaded whether only loaded values may be evicted, and not entries that were put
+     * @param bytes the bytes to evict, including a margin below the threshold
+     * @param leastBytes the bytes to evict without that margin
      */
     record Excess(CacheUse cache, boolean onlyLoaded, long bytes, long leastBytes) {}
 
-    /** @param budgetBytes counts for a store without a limit of its own, as if that had loaded values only */
+    /** @param budgetBytes the capacity to assume for a store without a limit, whose other data is then ignored */
     MemoryRoom(MemoryUsage usage, long budgetBytes) {
         this.usage = usage;
         this.maxBytes = usage.maxBytes() == 0 ? budgetBytes : usage.maxBytes();
@@ -69,17 +72,17 @@ final class MemoryRoom {
         return maxBytes;
     }
 
-    /** Returns the bytes of loaded values that may still come; negative beyond the limit. */
+    /** Returns how many more bytes of loaded values may be stored; negative if they exceed the limit. */
     long forLoads() {
         return limitBytes - loadedBytes - usage.dead().bytes();
     }
 
-    /** Returns the bytes of loaded values that eviction leaves; 0 if it makes no room for new ones. */
+    /** Returns the size to which eviction reduces the loaded values; 0 if other data leaves no room for any. */
     long targetBytes() {
         return targetBytes;
     }
 
-    /** Returns the bytes that may still come into each bounded cache before its writes wait for eviction. */
+    /** Returns, for each bounded cache, how many more bytes may be written before its writes must wait for eviction. */
     Map<String, Long> forBoundedCaches() {
         Map<String, Long> rooms = new LinkedHashMap<>();
         for (CacheUse cache : usage.caches()) {
@@ -91,7 +94,9 @@ final class MemoryRoom {
         return rooms;
     }
 
-    /** Returns the names of the caches whose loaded values count as data. */
+    /**
+     * Returns the names of the caches with the option {@code keepLoaded}, whose loaded values are kept like put ones.
+     */
     Set<String> keepingCaches() {
         return usage.caches().stream()
                 .filter(CacheUse::keepsLoaded)
@@ -99,17 +104,19 @@ final class MemoryRoom {
                 .collect(Collectors.toSet());
     }
 
-    /** Whether writes may soon call for an eviction. */
+    /**
+     * Whether the store has evictable loaded values or a bounded cache, so that further writes may require an eviction.
+     */
     boolean hasEvictable() {
         return loadedBytes > 0 || usage.caches().stream().anyMatch(MemoryRoom::isBounded);
     }
 
-    /** Whether dead keys take so much room that they must not wait for their minute. */
+    /** Whether tombstones take so much room that they should be removed now, instead of after the usual minute. */
     boolean hasManyDead() {
         return usage.dead().bytes() > Math.min(maxBytes / 64, MEBIBYTE);
     }
 
-    /** Returns the largest excess; empty if all is within its marks. */
+    /** Returns the largest amount that must be evicted from any one cache; empty if no threshold is exceeded. */
     Optional<Excess> largestExcess() {
         Optional<Excess> overBound = usage.caches().stream()
                 .filter(MemoryRoom::isBounded)
@@ -125,7 +132,10 @@ final class MemoryRoom {
                 : overBound;
     }
 
-    /** Returns what must leave this cache, for the loaded values' target or for its own bound. */
+    /**
+     * Returns what must be evicted from a cache: to meet the target for loaded values if {@code onlyLoaded}, and
+     * otherwise to meet the cache's own bound.
+     */
     Optional<Excess> excess(String cache, boolean onlyLoaded) {
         return usage.caches().stream()
                 .filter(use -> use.name().equals(cache))

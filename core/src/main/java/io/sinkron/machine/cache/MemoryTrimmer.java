@@ -26,68 +26,87 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps main memory within the marks of {@link MemoryRoom}. Every member surveys main memory, for its {@link Admission}
- * and its status. One member of a view, the home of the empty key, also evicts, in rounds:
+ * Evicts entries from main memory to keep it within the thresholds of {@link MemoryRoom}. Every member regularly
+ * <em>surveys</em> main memory, which means that it reads the sizes of the caches, for its {@link Admission} and its
+ * status. One member, the one to which the hash ring assigns the empty key, also evicts. It works in rounds:
  *
  * <pre>
  *   survey ──▶ Settle to all members ──▶ Evict the unused candidates ──▶ survey, with the horizon and the spared keys
  * </pre>
  *
- * <p>An eviction is an ordinary write of a tombstone, at the version that the survey has seen. So it needs no rule of
- * its own in the protocol, and two members that evict at once do no harm.
+ * <p>The <em>candidates</em> are the oldest entries of a cache. {@link Settle} asks each member which of them it has
+ * read recently, and those are <em>spared</em>. An eviction is an ordinary write of a tombstone, conditional on the
+ * version that the survey found. It therefore needs no special rule in the cache protocol, and two members that evict
+ * at the same time do no harm.
  *
- * <p>A tombstone would stay for a minute, and a stream of new keys would fill the store with them. So {@link Settle}
- * also names the highest version of a dead key. Once every member has confirmed it, no member has or will write a value
- * up to that version which main memory lacks. The version is then the <em>horizon</em>: main memory can tell a late
- * write-back by its version alone, and forgets the tombstones (rules H1 to H4).
+ * <p>A tombstone (a <em>dead</em> key) normally stays for a minute, so a stream of new keys would fill the store with
+ * them. {@code Settle} therefore also proposes the highest version of a dead key. Once every member has confirmed it,
+ * no member has or will write a value up to that version which main memory lacks. That version is then the
+ * <em>horizon</em>: main memory can recognize a late write-back by its version alone, and drops the tombstones. See
+ * "Tombstones and the horizon" in {@code docs/internals/cache.md}.
  *
- * <p>From feature level 4 on, main memory forgets no key above the horizon, however old. So the members also confirm the
- * versions of waiting keys, every few seconds. Such a horizon lets dead keys stay for their usual time. Pure.
+ * <p>From feature level 4 on, main memory never forgets a removed or expired key above the horizon. Such keys are
+ * <em>waiting</em>, and the members confirm their versions every few seconds. That kind of horizon doesn't remove dead
+ * keys before their usual time. Not thread-safe.
  */
 @NullMarked
 public final class MemoryTrimmer {
-    /** The most caches in a status. */
+    /** The most caches that {@link #caches()} lists for the node's status. */
     private static final int MAX_LISTED = 1_024;
 
-    /** The numbers of this machine's calls begin here, above those of the node's own. */
+    /** The ids of eviction calls start above this value, so that they don't collide with the node's other calls. */
     private static final long FIRST_CALL = 1L << 62;
 
     private static final long MILLISECOND = 1_000_000;
 
-    /** The time between two surveys: while something changes, while it may change unseen, and otherwise. */
+    /**
+     * The minimum time between two surveys while main memory is changing. An external store doesn't report its changes,
+     * and is polled at one of the longer intervals below.
+     */
     private static final long BUSY_NANOS = 5 * MILLISECOND;
 
     private static final long WATCHFUL_NANOS = 100 * MILLISECOND;
     private static final long IDLE_NANOS = 1_000 * MILLISECOND;
 
-    /** The evicting member must see a flood in an external store before the writers' patience ends. */
+    /**
+     * How often the evicting member polls an external store that has nothing to evict. It must notice a flood of writes
+     * before they stop waiting for room, which they do after {@link Admission#STALL_NANOS}.
+     */
     private static final long EVICTOR_IDLE_NANOS = Admission.STALL_NANOS / 2;
 
     /**
-     * How long a round waits for the members' answers. Without its answer, the entries that a member uses are evicted, so
-     * this outlasts a short pause. It ends before the patience of the writers.
+     * How long a round waits for the answers to {@link Settle}. Entries that only a silent member uses are evicted, so
+     * the wait is long enough for a short pause of that member. It is shorter than {@link Admission#STALL_NANOS}, after
+     * which writes stop waiting for room.
      */
     private static final long ANSWER_NANOS = Admission.STALL_NANOS / 5 * 4;
 
-    /** The same after a round that a member has missed, so that a dead member slows only one round down. */
+    /**
+     * How long a round waits for answers if a member missed the previous round, so that a dead member causes only one
+     * long wait.
+     */
     private static final long HURRIED_ANSWER_NANOS = 100 * MILLISECOND;
 
     /** How long a round waits for its evictions. */
     private static final long EVICT_NANOS = 2_000 * MILLISECOND;
 
-    /** The time between two horizons for waiting keys. Each one makes the members write their older values back. */
+    /**
+     * The minimum time between two proposals for waiting keys. They are rare because each one makes the members write
+     * back their older values.
+     */
     private static final long WAITING_NANOS = 5_000 * MILLISECOND;
 
     /**
-     * How long no loaded value is evicted when eviction begins with an upgrade. The nodes can't record the options of their
-     * caches before that, and do so within this time.
+     * How long loaded values are exempt from eviction after an upgrade to feature level 3, which introduces eviction.
+     * Nodes can't store the options of their caches, such as {@code keepLoaded}, below that level, and need this time
+     * to do so.
      */
     private static final long UPGRADE_NANOS = 10_000 * MILLISECOND;
 
-    /** The most bytes of one round. Their values pass through this member. */
+    /** The most bytes that one round evicts. They are limited because the evicted values pass through this member. */
     private static final long MAX_ROUND_BYTES = 8 << 20;
 
-    /** After so many spared entries in a row, entries in use are evicted, too. */
+    /** After this many entries in a row were spared, a round evicts its candidates even if they are in use. */
     private static final int MAX_SPARED = 4_096;
 
     private final CacheNode cache;
@@ -101,7 +120,7 @@ public final class MemoryTrimmer {
     private boolean isDue;
     private List<CacheUse> caches = List.of();
 
-    /** The excess whose oldest entries the next survey asks for. */
+    /** The cache that is too large, whose oldest entries the next survey will list as candidates. */
     private Optional<Excess> wanted = Optional.empty();
 
     private long round;
@@ -121,7 +140,7 @@ public final class MemoryTrimmer {
     /** The version that the members are asked to confirm; 0 for none. */
     private long proposed;
 
-    /** Whether that version is for waiting keys only. */
+    /** Whether {@link #proposed} is for waiting keys only, so that its confirmation doesn't remove dead keys early. */
     private boolean isProposedForWaiting;
 
     private long proposedNanos;
@@ -129,21 +148,24 @@ public final class MemoryTrimmer {
     private long horizon;
     private boolean isHorizonDue;
 
-    /** The highest confirmed version. Unlike {@link #horizon}, it removes no dead key before its time. */
+    /**
+     * The highest version that all members have confirmed. Unlike {@link #horizon}, it doesn't make main memory remove
+     * dead keys early.
+     */
     private long confirmed;
 
     private boolean isConfirmedDue;
 
-    /** The feature level at this member's last turn in an active view; 0 before the first. */
+    /** The feature level at the last call of {@link #next} in an active view; 0 before the first. */
     private int level;
 
-    /** Whether eviction has begun with an upgrade, and no survey has succeeded since. */
+    /** Whether the cluster was upgraded from a feature level without eviction, and no survey has succeeded since. */
     private boolean isUpgraded;
 
-    /** The time before which no loaded value is evicted; empty if that is over. */
+    /** The end of the pause of {@link #UPGRADE_NANOS}; empty if there is no such pause. */
     private OptionalLong pausedUntil = OptionalLong.empty();
 
-    /** Whether evictions have left tombstones that no proposal covers. */
+    /** Whether evictions have left tombstones for which no horizon has been proposed yet. */
     private boolean hasTombstones;
 
     private enum Phase {
@@ -165,12 +187,15 @@ public final class MemoryTrimmer {
         return caches;
     }
 
-    /** Notes that the replicated main memory, or the room for it, has changed. An external one is polled instead. */
+    /**
+     * Schedules a survey, because the replicated main memory or its budget has changed. An external store is polled
+     * instead.
+     */
     public void memoryChanged() {
         dueAt(surveyedNanos + busyNanos());
     }
 
-    /** A survey takes time linear in the number of caches. */
+    /** Returns the minimum time between surveys. It grows with the number of caches, as the cost of a survey does. */
     private long busyNanos() {
         return BUSY_NANOS + caches.size() * MILLISECOND / 10;
     }
@@ -186,13 +211,16 @@ public final class MemoryTrimmer {
         return context.level >= FeatureLevel.V3 && context.isServing && context.placement != null && !cache.isClosing();
     }
 
-    /** Returns when {@link #next} is needed, {@code far} at the latest. */
+    /** Returns when {@link #next} must be called again, or {@code far} if that is earlier or nothing is due. */
     public long deadline(long far) {
         boolean waits = phase == Phase.SETTLING || (phase == Phase.IDLE && isDue);
         return waits && isActive() && dueNanos - far < 0 ? dueNanos : far;
     }
 
-    /** Goes on after the events of a turn. Returns a survey that is due; {@link #surveyed} must take its end. */
+    /**
+     * Advances the current round. Call it after each batch of events. If it returns a survey, the caller must run that
+     * survey and pass the result to {@link #surveyed}.
+     */
     public Optional<MemoryUpkeep> next(long now) {
         if (context.level != level && context.placement != null) {
             isUpgraded |= level > 0 && level < FeatureLevel.V3;
@@ -210,7 +238,7 @@ public final class MemoryTrimmer {
         }
         if (phase == Phase.EVICTING && evicting.isEmpty()) {
             boolean isWaiting = hasFailed || (candidates.isEmpty() && !isHorizonDue && !isConfirmedDue);
-            // A member that doesn't confirm a version is asked ever less often.
+            // The pause grows with the age of the proposal, so a member that doesn't confirm it is asked less often.
             long pause = Math.min(Math.max(BUSY_NANOS, (now - proposedNanos) / 2), IDLE_NANOS);
             phase = Phase.IDLE;
             isDue = true;
@@ -222,7 +250,10 @@ public final class MemoryTrimmer {
         return phase == Phase.IDLE && isDue && now - dueNanos >= 0 ? Optional.of(survey(now)) : Optional.empty();
     }
 
-    /** A confirmation counts for its view only. */
+    /**
+     * Abandons the current round and horizon when the members change, because a confirmation is valid only for the view
+     * (set of members) in which it was given.
+     */
     private void viewChanged(long now) {
         epoch = context.epoch();
         phase = Phase.IDLE;
@@ -255,9 +286,9 @@ public final class MemoryTrimmer {
     }
 
     /**
-     * Takes the end of a survey.
+     * Handles the result of a survey, and plans the next round if this member is the one that evicts.
      *
-     * @param usage null if it has failed
+     * @param usage the result; null if the survey has failed
      * @param budgetBytes the size at which the replicated state refuses data
      * @param isExternal whether main memory is an external store
      */
@@ -333,7 +364,7 @@ public final class MemoryTrimmer {
                 .orElse(List.of());
         onlyLoaded = surveyed.map(Excess::onlyLoaded).orElse(true);
         wanted = candidates.isEmpty() ? room.largestExcess() : surveyed;
-        // A store that names no entry for an excess is not asked again at once.
+        // If this survey already asked for an oversized cache's entries and got none, pause before asking again.
         boolean mayAskAtOnce = !wasWanted || surveyed.isEmpty();
         if (candidates.isEmpty() && wanted.isPresent() && mayAskAtOnce) {
             dueAt(now);
@@ -367,7 +398,10 @@ public final class MemoryTrimmer {
         setToMembers(unsettled);
     }
 
-    /** Returns as many of the named entries as the excess needs. Entries of other caches are no candidates. */
+    /**
+     * Returns as many of the listed entries, oldest first, as must be evicted to remove the excess. Entries of other
+     * caches are skipped.
+     */
     private static List<MemoryUsage.Entry> covering(List<MemoryUsage.Entry> named, Excess excess) {
         List<MemoryUsage.Entry> oldest = named.stream()
                 .filter(entry ->
@@ -376,7 +410,7 @@ public final class MemoryTrimmer {
         int count = 0;
         for (long sum = 0; count < oldest.size() && sum < Math.min(excess.bytes(), MAX_ROUND_BYTES); count++) {
             long bytes = oldest.get(count).bytes();
-            // The margin below the mark only saves rounds, so no entry leaves for it that is larger than the margin.
+            // The margin below the threshold only saves rounds, so don't evict an entry larger than the margin for it.
             if (sum >= excess.leastBytes() && bytes > excess.bytes() - excess.leastBytes()) {
                 break;
             }
@@ -395,7 +429,8 @@ public final class MemoryTrimmer {
         dueNanos = now + (unanswered.isEmpty() ? ANSWER_NANOS : HURRIED_ANSWER_NANOS);
         used.clear();
         setToMembers(unanswered);
-        // Once as many entries as the cache has were spared in a row, all are in use.
+        // If as many entries as the cache holds were spared in a row, all are in use. The value -1 makes this round
+        // evict its candidates anyway.
         long entries = wanted.map(excess -> excess.cache().entries()).orElse(0L);
         sparedInRow = sparedInRow >= Math.min(entries, MAX_SPARED) && !candidates.isEmpty() ? -1 : sparedInRow;
         wanted = room.largestExcess();
@@ -409,7 +444,7 @@ public final class MemoryTrimmer {
         }
     }
 
-    /** Takes a member's answer. A confirmation counts also if it is late. */
+    /** Handles a member's answer to {@link Settle}. Its confirmation of a version counts even if the round is over. */
     public void settled(NodeId member, Settled answer) {
         if (answer.epoch() != epoch) {
             return;
@@ -449,12 +484,16 @@ public final class MemoryTrimmer {
         sparedInRow = evicting.isEmpty() ? Math.max(0, sparedInRow) + spared.size() : 0;
     }
 
-    /** Takes the end of a call, and lets its line go. Returns false if the call isn't one of this machine. */
+    /**
+     * Handles the answer to an eviction, and frees this member's copy of the evicted key. Returns false if the call is
+     * not one of this trimmer's evictions.
+     */
     public boolean completed(long call, Answer answer, long now) {
         Bytes key = call > FIRST_CALL ? evicting.remove(call) : null;
         if (key != null && answer instanceof CacheAnswer.Deleted deleted) {
             if (!deleted.deleted()) {
-                spared.add(key); // otherwise a wrong candidate would be named in every round
+                // The entry couldn't be evicted. Spare it, or every survey would list it as a candidate again.
+                spared.add(key);
             }
             cache.releaseIfAbsent(key, now);
         } else if (key != null) {

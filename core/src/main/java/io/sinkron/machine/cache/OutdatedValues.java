@@ -11,9 +11,12 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Filters a home's reads of main memory after writes may have been lost. A lost write may have been the removal of any
- * loaded value below {@link Context#outdatedBelow}, so such a value is granted as an expired one, unless its cache keeps
- * loaded values. It keeps its version and its idempotency keys, and main memory doesn't change. Machine only.
+ * Hides loaded values that may be outdated because the cluster may have lost writes. It filters the reads of main
+ * memory by a key's <em>home</em>, the member that serves the key to the other nodes.
+ *
+ * <p>A lost write may have been the removal of any loaded value with a version below {@link Context#outdatedBelow}.
+ * Such a value is therefore passed on as expired, so that it is loaded again, unless its cache has the option
+ * {@code keepLoaded}. It keeps its version and its idempotency keys, and main memory doesn't change. Not thread-safe.
  */
 @NullMarked
 final class OutdatedValues {
@@ -38,7 +41,7 @@ final class OutdatedValues {
         return CacheKeys.generationKey(CacheKeys.region(entry));
     }
 
-    /** Takes main memory's answer to a home's read. */
+    /** Handles main memory's answer to a read, and passes it on to the home, as expired if it may be outdated. */
     void fetched(MemoryUse.Fetch read, MemoryAnswer answer) {
         if (!(answer instanceof MemoryAnswer.Fetched fetched) || fetched.value().version() >= context.outdatedBelow) {
             home.accept(read, answer);
@@ -46,7 +49,8 @@ final class OutdatedValues {
         }
         MemoryValue old = fetched.value();
         if (WriteRules.isClaim(old)) {
-            // A lost removal may have ended this claim, and its load would store the old row under a new version.
+            // End this claim on a load. A lost removal may already have ended it, and the load would then cache
+            // outdated data under a new version.
             home.accept(read, withExpiry(old, 0));
         } else if (old.deleted() || !CacheKeys.isLoaded(read.key(), old.value())) {
             home.accept(read, answer);
@@ -55,7 +59,11 @@ final class OutdatedValues {
         }
     }
 
-    /** Descriptors are written through, so main memory has the latest. To the home, this looks like one slow read. */
+    /**
+     * Finds out from the cache's descriptor whether the cache keeps loaded values. Without a local copy, it reads the
+     * descriptor from main memory, which is up to date because descriptors are written through. To the home, the two
+     * reads look like one slow read.
+     */
     private void findRetention(MemoryUse.Describe use) {
         Bytes key = use.read().key();
         Bytes descriptor = localDescriptor(lines, key);
@@ -67,7 +75,7 @@ final class OutdatedValues {
         }
     }
 
-    /** Takes main memory's answer to the read of a descriptor. */
+    /** Handles main memory's answer to the read of a descriptor. */
     void described(MemoryUse.Describe use, MemoryAnswer answer) {
         if (answer instanceof MemoryAnswer.Fetched descriptor) {
             decide(use, descriptor.value().value());

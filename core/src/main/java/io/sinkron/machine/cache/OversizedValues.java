@@ -7,21 +7,21 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a value out of main memory that alone exceeds the bound of its cache. Eviction takes the oldest entries first,
- * so it would empty the cache before it reached that value. The write succeeds, and its entry is evicted in the same
- * step.
+ * Keeps a value out of main memory if it alone exceeds the size limit (bound) of its cache. Eviction removes the oldest
+ * entries first, so it would empty the whole cache before it reached that value. Instead, the write succeeds, and its
+ * entry is evicted in the same step.
  *
- * <p>The bound is read from the cache's descriptor, and not from a survey, which may still have a bound that was lifted.
- * Machine only.
+ * <p>The bound is read from the {@link CacheDescriptor}, because the last measurement by {@link MemoryTrimmer} may
+ * still show a bound that has since been raised. Not thread-safe.
  */
 @NullMarked
 final class OversizedValues {
-    /** No cache has a smaller bound. */
+    /** The smallest bound that a cache can have. Values up to this size need no check. */
     private static final int MIN_BOUND_BYTES = 1 << 10;
 
     private final LineTable lines;
 
-    /** The last descriptor that was read, and its bound. Reading a descriptor costs more than the rest of a write. */
+    /** The last descriptor whose bound was parsed. It is cached because parsing costs more than the rest of a write. */
     private Bytes descriptor = Bytes.EMPTY;
 
     private long boundBytes = Long.MAX_VALUE;

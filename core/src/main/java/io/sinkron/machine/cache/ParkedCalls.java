@@ -9,7 +9,10 @@ import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** The calls that wait for room in a region, with an index of their writes by key. Machine only. */
+/**
+ * A queue of the calls that wait for room in a {@link Region} of the local cache. Its writes are also indexed by key,
+ * so that the writes of one key can keep their order. Not thread-safe.
+ */
 @NullMarked
 final class ParkedCalls extends PendingCall.Queue {
     private final Map<Bytes, Set<PendingCall>> writes = new HashMap<>();

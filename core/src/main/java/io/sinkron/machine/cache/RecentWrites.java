@@ -16,19 +16,21 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The idempotency keys in a value. Up to feature level 2 they are the last 16, and the oldest is dropped. From level 3
- * on nothing is dropped without a trace, and the list has records of four kinds, told apart by their keys:
+ * Maintains the list of recent writes that is stored with a cache value, by which a repeated write is recognized. Up to
+ * feature level 2, the list holds the last 16 idempotency keys, and the oldest is simply dropped. From level 3 on, a
+ * displaced record always leaves a trace. The list then has four kinds of record, which differ in their keys:
  *
- * <pre>
- *   kind      key                 at most   stands for
- *   hashes    # hash hash …       64        256 displaced keys of applications; their repetitions end as unknown
- *   gap       &#64;                   1         the displaced marks, up to its version
- *   mark      &#64; client            16        the last write of a client that had no key of the application
- *   key       operation:key       16        a write with its answer
- * </pre>
+ * <ul>
+ *   <li>Up to 16 writes with an <em>application's key</em> ({@code operation:key}), each with its answer.
+ *   <li>Up to 16 <em>marks</em> (an at sign and a client's name). A mark records a client's last write for which the
+ *       application gave no idempotency key.
+ *   <li>Up to 64 <em>lists of hashes</em> ({@code #} and the hashes), each of up to 256 displaced application's keys.
+ *       Repeating such a write has no effect, and is answered with an unknown outcome.
+ *   <li>At most one <em>gap</em> (only an at sign), which has the highest version of a displaced mark.
+ * </ul>
  *
- * <p>A hash has 48 bits, so one new key in ten billion is taken for a displaced one while all lists are full. Pure
- * functions.
+ * <p>A hash has 48 bits, so even when all lists are full, only about one new key in ten billion is mistaken for a
+ * displaced one. Pure functions.
  */
 @NullMarked
 public final class RecentWrites {
@@ -37,15 +39,16 @@ public final class RecentWrites {
     /** The most records of a value. */
     public static final int MAX_RECORDS = MAX_LISTS + 1 + 2 * MAX_RECENT;
 
-    /** The answer to a write whose key is among the hashes. */
+    /** The answer to a repeated write of which only the hash of its idempotency key is left. */
     // Protocol text: clients compare it, including its number, so it must not change.
     static final Refusal FORGOTTEN =
             new Refusal.OutcomeUnknown("a write with this idempotency key was made, and more than " + MAX_RECENT
                     + " others have followed it, so its answer is forgotten; this call had no effect. Read the key");
 
     /**
-     * Comes before the idempotency key of a write that was taken back, so that no release takes it for done. Such a
-     * record has the hash of the written value as its fingerprint, and whether that was overwritten as its flag.
+     * The prefix that is added to the idempotency key of a write that was rolled back, so that no release, however old,
+     * treats the write as done. Such a record's fingerprint is the hash of the written value, and its flag says whether
+     * a later write had replaced that value.
      */
     static final String TAKEN_BACK = "!";
 
@@ -56,7 +59,7 @@ public final class RecentWrites {
 
     private RecentWrites() {}
 
-    /** Returns how many lists of hashes fit into a command beside a value of this size. */
+    /** Returns how many lists of hashes fit into one log command together with a value of this size. */
     static int maxLists(int maxValueBytes) {
         return Math.max(1, Math.min(MAX_LISTS, maxValueBytes / 2 / LIST_CHARACTERS));
     }
@@ -79,13 +82,16 @@ public final class RecentWrites {
         return recent;
     }
 
-    /** Returns the version after which a client's missing mark proves that its write was not made. */
+    /**
+     * Returns the version after which no client's mark has been displaced. If a client's write would have a higher
+     * version and its mark is missing, the write was not applied.
+     */
     static long knownAfter(List<RecentWrite> recent) {
         int gap = indexOf(recent, RecentWrites::isGap);
         if (gap >= 0) {
             return recent.get(gap).version();
         }
-        // A full list of level 2 may have dropped any older record.
+        // Feature level 2 drops records without a trace, so a full list proves nothing before its oldest record.
         return recent.size() == MAX_RECENT ? recent.get(0).version() : 0;
     }
 
@@ -105,7 +111,7 @@ public final class RecentWrites {
         return false;
     }
 
-    /** Returns the characters of all hashes. */
+    /** Returns the total length of the lists of hashes. */
     static long hashBytes(List<RecentWrite> recent) {
         long bytes = 0;
         for (int i = 0; i < recent.size() && isHashes(recent.get(i)); i++) {
@@ -115,14 +121,15 @@ public final class RecentWrites {
     }
 
     /**
-     * Returns the list with a write in place of an earlier one of its key; null if there is no room for it.
+     * Returns a copy of the list with a write added, replacing any earlier record of the same idempotency key. Returns
+     * null if there is no room for the write.
      *
      * @param maxLists the most lists of hashes; 0 for the rules of feature level 2
      */
     static @Nullable List<RecentWrite> with(List<RecentWrite> recent, RecentWrite write, int maxLists) {
         List<RecentWrite> longer = new ArrayList<>(recent);
         longer.removeIf(earlier -> plainKey(earlier).equals(write.key()));
-        // A member may see a list of level 3 before it has applied the raise of the level.
+        // Check the list as well as maxLists: another member may already have written it by the rules of level 3.
         boolean isOld = maxLists == 0 && longer.size() <= MAX_RECENT && indexOf(longer, RecentWrites::isTrace) < 0;
         Predicate<RecentWrite> isRival = other -> isOld || (!isTrace(other) && isMark(other) == isMark(write));
         if (longer.stream().filter(isRival).count() >= MAX_RECENT) {
@@ -150,7 +157,10 @@ public final class RecentWrites {
                         Math.max(old.atMillis(), mark.atMillis())));
     }
 
-    /** A list ends with its youngest key. Returns false if all lists are full. */
+    /**
+     * Adds the hash of a displaced key to the last list, or to a new one. The list gets the time of its newest key, so
+     * that no hash expires early. Returns false if all lists are full.
+     */
     private static boolean addHash(List<RecentWrite> recent, RecentWrite displaced, int maxLists) {
         int lists = lists(recent);
         String hashes = HASHES;
@@ -166,7 +176,7 @@ public final class RecentWrites {
         return true;
     }
 
-    /** The lists of hashes come first. */
+    /** Returns the number of lists of hashes, which always precede the other records. */
     private static int lists(List<RecentWrite> recent) {
         int other = indexOf(recent, write -> !isHashes(write));
         return other < 0 ? recent.size() : other;
@@ -192,7 +202,7 @@ public final class RecentWrites {
         return write.key().startsWith(TAKEN_BACK) ? write.key().substring(TAKEN_BACK.length()) : write.key();
     }
 
-    /** Whether the record stands for writes that were displaced. */
+    /** Whether the record is a summary of displaced writes (a list of hashes, or the gap), and not a write itself. */
     static boolean isTrace(RecentWrite write) {
         return isHashes(write) || isGap(write);
     }

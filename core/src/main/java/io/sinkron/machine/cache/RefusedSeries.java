@@ -6,8 +6,10 @@ import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Remembers the series of guarded writes in which one was refused. The rest of such a series must be refused too, even
- * if the descriptor is back by then, or it would overtake the repetition of that write. Machine only.
+ * Remembers, for each key, the series of {@link CacheRequest.Guarded} writes in which a write was refused. A
+ * <em>series</em> consists of a key's writes that are in flight together. A guarded write is refused if the node has no
+ * current copy of the cache's descriptor, and the caller then repeats it. The later writes of the series must be
+ * refused too, even if the node has the descriptor by then, or they would overtake that repetition. Not thread-safe.
  */
 @NullMarked
 final class RefusedSeries {
@@ -22,7 +24,7 @@ final class RefusedSeries {
         }
     }
 
-    /** Returns whether a write must be refused. A key's next series ends the refusal. */
+    /** Returns whether a write belongs to a refused series. A write of another series clears the key's record. */
     boolean refuses(Bytes key, long series) {
         return series != 0
                 && !refused.isEmpty()

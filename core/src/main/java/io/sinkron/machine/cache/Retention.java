@@ -8,12 +8,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The options that say which entries of a named cache the cluster may evict. From feature level 3 on they follow the
- * codecs in the format of the cache's {@link CacheDescriptor}. So a client of an earlier release, which doesn't know
- * that its writes could be evicted, is refused as one with other codecs. Immutable.
+ * The options that determine which entries of a named cache the cluster may evict. From feature level 3 on, they are
+ * appended to the codecs in {@link CacheDescriptor#format}. A client of an earlier release, which doesn't expect its
+ * writes to be evicted, therefore sees different codecs and is refused. Immutable.
  *
- * @param maxStoredBytes the bound of the cache in main memory; empty if no node has set it
- * @param keepLoaded whether loaded values count as data; empty if no node has set it
+ * @param maxStoredBytes the cache's size limit (bound) in main memory; empty if no node has set it
+ * @param keepLoaded whether loaded values are kept like values that were put, instead of being evicted when memory is
+ *     short; empty if no node has set it
  */
 @NullMarked
 public record Retention(OptionalLong maxStoredBytes, Optional<Boolean> keepLoaded) {
@@ -23,7 +24,10 @@ public record Retention(OptionalLong maxStoredBytes, Optional<Boolean> keepLoade
     private static final Pattern OPTIONS = Pattern.compile(
             "(?: maxStoredBytes=([0-9]{1,18}|" + Long.MAX_VALUE + "))?(?: keepLoaded=(true|false))?\\z");
 
-    /** Bounds of more digits are no bounds in any memory. */
+    /**
+     * The largest bound that {@link #OPTIONS} can parse. No memory is that large, so a higher bound is stored as
+     * unlimited.
+     */
     private static final long MAX_BOUND = 999_999_999_999_999_999L;
 
     /** Returns the options at the end of a descriptor's format. */
@@ -54,7 +58,10 @@ public record Retention(OptionalLong maxStoredBytes, Optional<Boolean> keepLoade
         return found;
     }
 
-    /** Returns the format with these options in place of its own. Options that aren't set here stay. */
+    /**
+     * Returns a descriptor's format with these options applied. An option that is empty here keeps its value in the
+     * format.
+     */
     public String applyTo(String format) {
         Retention old = of(format);
         OptionalLong bytes = maxStoredBytes.isPresent() ? maxStoredBytes : old.maxStoredBytes;
@@ -69,7 +76,7 @@ public record Retention(OptionalLong maxStoredBytes, Optional<Boolean> keepLoade
                         .orElse("");
     }
 
-    /** Whether an option is set here and not in the other. */
+    /** Whether this sets an option that {@code other} leaves unset. */
     public boolean addsTo(Retention other) {
         return (maxStoredBytes.isPresent() && other.maxStoredBytes.isEmpty())
                 || (keepLoaded.isPresent() && other.keepLoaded.isEmpty());
@@ -80,7 +87,7 @@ public record Retention(OptionalLong maxStoredBytes, Optional<Boolean> keepLoade
         return maxStoredBytes.orElse(Long.MAX_VALUE);
     }
 
-    /** Whether loaded values count as data. */
+    /** Whether loaded values are kept like values that were put. The default is false. */
     public boolean keepsLoaded() {
         return keepLoaded.orElse(false);
     }

@@ -7,22 +7,24 @@ import io.sinkron.spi.MemoryValue;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** One key of a {@link MemoryTable}, with its place in the {@link MemoryIndex}. Machine only. */
+/** One key of a {@link MemoryTable}, with its value and its position in the {@link MemoryIndex}. Not thread-safe. */
 @NullMarked
 final class StoredKey extends ImageElement<StoredKey> {
     /** The heap of a key's map entry and of this object. */
     private static final int OVERHEAD_BYTES = HeapSize.ENTRY + HeapSize.OBJECT;
 
-    /** The heap of an entry in the set of end times. */
+    /** The heap of a key's entry in the table's index of expiry times. */
     private static final int END_BYTES = HeapSize.ENTRY + HeapSize.OBJECT;
 
     final Bytes key;
     MemoryValue value = MemoryValue.ABSENT;
 
-    /** When the value or its idempotency keys end, in cluster time; 0 for never. */
+    /** When the value or its idempotency keys expire, in cluster time; 0 for never. */
     long endMillis;
 
-    /** Grows with each entry that is stored or spared. */
+    /**
+     * The position in the eviction order. Entries that were written or spared from eviction later have higher numbers.
+     */
     long order;
 
     @Nullable
@@ -39,7 +41,7 @@ final class StoredKey extends ImageElement<StoredKey> {
         return bytes(key, value) + (endMillis == 0 ? 0 : END_BYTES);
     }
 
-    /** Returns the heap that a key with this value and without an end takes. */
+    /** Returns the heap that a key with this value takes, not counting an entry in the index of expiry times. */
     static long bytes(Bytes key, MemoryValue value) {
         return OVERHEAD_BYTES + HeapSize.of(key) + value.heapBytes();
     }

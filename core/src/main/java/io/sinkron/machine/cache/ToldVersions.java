@@ -4,13 +4,16 @@ import java.util.Arrays;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The versions that a listening node has last reported, by the hashes of their keys. There are two tables. New versions
- * go into the young one. When that is full, it becomes the old one, and the contents of the old one are forgotten. So
- * the most recent {@value #KEYS} keys are always known. Each table takes 1 MiB from its first use on. Machine only.
+ * Remembers, by the hash of each key, the last version that a node has reported to its cache listeners, so that the
+ * node can drop changes that arrive out of order.
+ *
+ * <p>New versions go into the young table. When that is full, it replaces the old table, whose contents are forgotten.
+ * The most recent {@value #KEYS} keys are therefore always known. Each table takes 1 MiB from its first use on. Not
+ * thread-safe.
  */
 @NullMarked
 final class ToldVersions {
-    /** The keys of one table. */
+    /** The number of keys that one table holds. */
     static final int KEYS = 32_768;
 
     private final int maxKeys;
@@ -31,7 +34,7 @@ final class ToldVersions {
         return version != 0 || old.length == 0 ? version : old[slot(old, hash) + 1];
     }
 
-    /** Stores a version from 1 on. Returns whether the old table was forgotten to make room for it. */
+    /** Stores a version, which must be positive. Returns whether the old table was discarded to make room for it. */
     boolean put(long hash, long version) {
         boolean isFull = youngKeys == maxKeys && young[slot(young, hash) + 1] == 0;
         if (isFull) {

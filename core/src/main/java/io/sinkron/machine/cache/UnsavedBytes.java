@@ -15,19 +15,21 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Slows this member's writes down to the speed of main memory, by limiting the bytes that are written but not saved.
+ * Slows this member's cache writes down to the speed of main memory, by limiting the bytes that are written but not yet
+ * saved there. Each line (this member's copy of a key) is counted in a {@link Charge}. There are three limits:
  *
  * <ul>
  *   <li>The <em>hard limit</em> protects the heap.
- *   <li>The <em>soft limit</em> keeps the backlog small enough for the others to save it quickly if this member dies. A
- *       call that is running out of time may exceed it, so a burst succeeds if it fits the heap. It doesn't apply to an
- *       external store, for which a new view waits as long as necessary.
- *   <li>The <em>share</em> of the free budget limits by how much the unsaved values will enlarge the replicated state,
- *       because a write-back is never refused.
+ *   <li>The <em>soft limit</em> keeps the backlog small enough for the other members to save it quickly if this member
+ *       dies. A call that is running out of time may exceed it, so a burst succeeds if it fits into the heap. It
+ *       doesn't apply to an external store, for which the cluster waits as long as necessary after a member's failure.
+ *   <li>This member's <em>share</em> of the free state budget limits how much its unsaved values will enlarge the
+ *       replicated state, because a write-back is never refused.
  * </ul>
  *
- * <p>A further quarter is divided among the caches, and between their small and large values, so that an import delays no
- * other use. Writes wait at their lines, so the writes of one key keep their order. Machine only.
+ * <p>Small amounts may bypass these limits, so that a bulk import doesn't delay other writes. For this purpose, a
+ * further quarter is divided among <em>accounts</em>: one for the small values of each cache, and one for its large
+ * values. Writes wait in the queue of their line, so the writes of one key keep their order. Not thread-safe.
  */
 @NullMarked
 final class UnsavedBytes {
@@ -67,7 +69,10 @@ final class UnsavedBytes {
         return context.isMemoryExternal ? hard : Math.min(MAX_SOFT_BYTES, hard / 2);
     }
 
-    /** In a full state, a write that would enlarge it is refused, and need not wait for that. */
+    /**
+     * Returns by how many bytes this member's unsaved values may enlarge the replicated state. There is no limit if the
+     * state is full, because a write that would enlarge it is then refused, and shouldn't wait first.
+     */
     private long share() {
         return context.isMemoryExternal || context.fullAt > 0
                 ? Long.MAX_VALUE
@@ -102,7 +107,9 @@ final class UnsavedBytes {
         return work.charge;
     }
 
-    /** Returns whether a write to an owned line must wait. {@link #finish} resumes the line. */
+    /**
+     * Returns whether a write to a line that this member owns must wait. If so, {@link #finish} resumes the line later.
+     */
     boolean delays(Line line, PendingCall call) {
         Charge charge = chargeOf(line);
         long size = expectedSize(line, call);
@@ -124,8 +131,9 @@ final class UnsavedBytes {
     }
 
     /**
-     * A client's put is an update whose limit is the value's size. Any other update may turn out to be a removal, which
-     * must not wait for an external store that is full.
+     * Estimates the size of the value that a call will write. A client's put arrives as an update whose
+     * {@code maxValueBytes} is the exact size. With an external store, any other update counts as 0, because it may
+     * turn out to be a removal, which must not wait when that store is full.
      */
     private long expectedSize(Line line, PendingCall call) {
         if (!(call.request instanceof CacheRequest.Update update)) {
@@ -138,7 +146,10 @@ final class UnsavedBytes {
         return line.value.deleted() ? SMALL_BYTES + 1 : line.value.value().size();
     }
 
-    /** Returns the refusal of a value that has turned out too large for the heap; null if it may be written. */
+    /**
+     * Checks a value once its real size is known. Returns a refusal if it is much larger than estimated while the hard
+     * limit is far exceeded; null if it may be written.
+     */
     @Nullable
     Refusal refusal(Line line, MemoryValue written) {
         Charge charge = chargeOf(line);
@@ -171,7 +182,7 @@ final class UnsavedBytes {
         count(charge, 1);
     }
 
-    /** Counts a line after each of its events. */
+    /** Updates the bytes that are counted for a line. Called after each event of the line. */
     void settled(Line line, Work work) {
         Charge charge = work.charge;
         if (charge == null) {
@@ -181,7 +192,8 @@ final class UnsavedBytes {
             admit(line, charge);
             charge.reserved = 0;
         } else if (charge.timer != null && !line.isComputing()) {
-            charge.reserved = 0; // the line must not wait for its own reservation
+            // Drop the reservation of a waiting line, or the line could wait for room that it occupies itself.
+            charge.reserved = 0;
         }
         long bytes = Math.max(
                 charge.reserved, line.state.isDirty() ? line.value.value().size() : 0);
@@ -209,10 +221,11 @@ final class UnsavedBytes {
     }
 
     /**
-     * Ends a turn.
+     * Resumes waiting writes that have room, and starts early write-backs. Called after each batch of events.
      *
-     * @param resume takes the lines whose writes may proceed
-     * @param writeBack takes the lines that must not wait for their timer, because a limit is near
+     * @param resume receives each line whose writes may proceed
+     * @param writeBack receives each line that must be saved now instead of after the usual delay, because a limit is
+     *     near
      */
     void finish(Consumer<Line> resume, Consumer<Line> writeBack) {
         resume(urgent, true, resume);

@@ -7,46 +7,50 @@ import io.sinkron.spi.MemoryValue;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Numbers the writes of a node. A key's versions count up from two floors:
+ * Assigns the versions of a node's cache writes. A write's version is above the key's previous version, and at least as
+ * high as two <em>floors</em>:
  *
  * <ul>
- * <li><b>The view's.</b> It is above all versions of earlier views, so a write that was lost with its node shares its
- *   version with no later one.
- * <li><b>The generation's</b>, in a named cache. A generation's number is the version of the write that began it, and
- *   that write leaps above all versions of the generation before.
+ *   <li><b>The floor of the view</b> (the current set of members) is above all versions of earlier views. A write that
+ *       was lost with its node therefore never has the same version as a later write.
+ *   <li><b>The generation</b> of a named cache, which changes when the cache is cleared. Its number is the version of
+ *       the descriptor write that began it, and that version jumps above all versions of the previous generation.
  * </ul>
  *
- * <p>From feature level 2 on, both floors are the stamp of a log entry times {@value #PER_MILLI}, as fencing tokens
- * are. No key is written that often in a millisecond, so a later floor is above all earlier versions, also those of an
- * earlier cluster. Only stamps will do: the nodes' own estimates of the time drift apart.
+ * <p>From feature level 2 on, both floors are derived from the timestamp of a log entry times {@value #PER_MILLI}. No
+ * key is written that often in a millisecond, so a later floor is above all earlier versions, even those of an earlier
+ * cluster. The nodes' own estimates of the time can't be used, because they drift apart.
  *
- * <p>At level 1 a view has the 2^32 versions from {@code epoch << 32} on, and release 0.1.0 relies on that. A
- * generation then takes 2^20 of them, for as long as half of them are left. Machine only.
+ * <p>At level 1, each view has the 2^32 versions from {@code epoch << 32} on, and release 0.1.0 relies on that. A new
+ * generation then skips 2^20 of them, as long as half of the view's versions are left. Not thread-safe.
  */
 @NullMarked
 public final class Versions {
-    /** The versions that each millisecond has room for. They stay below 2^53 until the year 2248. */
+    /**
+     * The number of versions available for each millisecond. At this rate, versions stay below 2^53 until the year
+     * 2248.
+     */
     public static final long PER_MILLI = 1_024;
 
     private static final long PER_EPOCH = 1L << 32;
     private static final long PER_GENERATION = 1L << 20;
 
     private long viewFloor;
-    /** The floor of the last applied entry; 0 at level 1. */
+    /** The floor derived from the timestamp of the last applied log entry; 0 at feature level 1. */
     private long logFloor;
 
     Versions() {}
 
     /**
-     * Returns the least version of a view.
+     * Returns the lowest version that a write may have in the view with this epoch.
      *
-     * @param stampMillis of the entry that prepared it, or of a later one
+     * @param stampMillis the timestamp of the log entry that prepared the view, or of a later entry
      */
     public static long floor(long epoch, int level, long stampMillis) {
         return Math.max(epoch * PER_EPOCH, level < FeatureLevel.V2 ? 0 : stampMillis * PER_MILLI);
     }
 
-    /** Takes the feature level and the stamp of the last applied entry. */
+    /** Records the feature level and the timestamp of the last applied log entry. */
     void applied(int level, long stampMillis) {
         logFloor = floor(0, level, stampMillis);
     }
@@ -55,12 +59,12 @@ public final class Versions {
         viewFloor = Math.max(epoch * PER_EPOCH, logFloor);
     }
 
-    /** Keeps all further writes of this view above a version. */
+    /** Makes all further writes of this node in the current view get versions above the given one. */
     void skip(long version) {
         viewFloor = Math.max(viewFloor, version + 1);
     }
 
-    /** Returns the version of a line's next write. */
+    /** Returns the version for the next write of a key. */
     long next(Bytes key, MemoryValue current) {
         if (!CacheKeys.isGenerationKey(key)) {
             return Math.max(current.version() + 1, Math.max(viewFloor, CacheKeys.generation(key)));
