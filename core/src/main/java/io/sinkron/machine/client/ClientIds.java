@@ -9,18 +9,21 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The ids of clients: a name for people, a dot, and 64 random bits in hexadecimal. Each start of a client has a new id,
- * so clients may share a name, and none can pass for a member.
+ * Creates and parses the ids of clients. An id consists of a readable name, a dot, and 64 random bits in hexadecimal. A
+ * client gets a new id at each start, so clients may share a name, and none can be mistaken for a member.
  *
- * <p>The id of a limited client also names its service, as in {@code pod._billing.0123456789abcdef}. Its member checks
- * that, because an id gives access to a client's connection, grants and remembered answers.
+ * <p>If a client's rights restrict it to one service, its id also names that service, as in
+ * {@code pod._billing.0123456789abcdef}. The member verifies this part, because an id gives access to that client's
+ * connection, lock grants and remembered answers.
  */
 @NullMarked
 public final class ClientIds {
-    /** The incarnation of every client. */
+    /**
+     * The incarnation (the number of a node's start) of every client. It is constant, because each start has a new id.
+     */
     public static final long INCARNATION = 1;
 
-    /** The longest name. */
+    /** The maximum length of the name in an id, which leaves room for the dot and the 16 hexadecimal digits. */
     public static final int MAX_NAME_LENGTH = NodeId.MAX_LENGTH - 17;
 
     private static final Pattern FORM = Pattern.compile(".+[.][0-9a-f]{16}");
@@ -28,7 +31,10 @@ public final class ClientIds {
 
     private ClientIds() {}
 
-    /** Returns a new id. A name that is too long loses its beginning, because pods differ in the ends of theirs. */
+    /**
+     * Returns a new id. A name that is too long is cut at the front, because the names of Kubernetes pods differ at the
+     * end.
+     */
     public static NodeId of(NodeId name, long random) {
         return of(name.value(), random);
     }

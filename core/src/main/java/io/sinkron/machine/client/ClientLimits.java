@@ -2,10 +2,13 @@ package io.sinkron.machine.client;
 
 import org.jspecify.annotations.NullMarked;
 
-/** The limits and times that clients and members both know. */
+/**
+ * The limits and timeouts of the client protocol, which clients and members share. A request or command is
+ * <em>open</em> until it has been answered.
+ */
 @NullMarked
 public final class ClientLimits {
-    /** The most open requests of a client beside its receives, and its most open commands. */
+    /** The most open requests of a client, not counting queue receives. The same limit applies to its open commands. */
     public static final int OPEN_CALLS = 8_192;
 
     /** The most subscriptions of a client. */
@@ -14,36 +17,45 @@ public final class ClientLimits {
     /** The most open receives of a client: one for each subscription, and some that the application makes itself. */
     public static final int OPEN_RECEIVES = SUBSCRIPTIONS + 1_024;
 
-    /** So many reads of single locks may be open beyond the limits of calls, which a flood of sends may reach. */
+    /**
+     * How many reads of a single lock may be open beyond the limit on open calls, so that a flood of sends can't block
+     * them.
+     */
     public static final int LOCK_READS = 64;
 
-    /** So many acknowledgements and other settlements may be open beyond those limits, with so many bytes. */
+    /**
+     * How many settlements (requests that end or extend deliveries, such as acknowledgements) may be open beyond the
+     * limit on open calls. {@link #SETTLEMENT_BYTES} is the corresponding allowance in bytes.
+     */
     public static final int SETTLEMENTS = 4_096;
 
     public static final int SETTLEMENT_BYTES = 4 << 20;
 
-    /** The bytes of a client's requests at its member from which further ones wait at the client. */
+    /** Once a client's open requests at its member have this many bytes, further requests wait at the client. */
     public static final int OPEN_BYTES = 16 << 20;
 
     /** The most open {@linkplain ClientRequest#isListing listings} of a client; further ones wait at the client. */
     public static final int OPEN_LISTINGS = 16;
 
-    /** The bytes of long answers that a client has not confirmed, from which its member returns further calls instead. */
+    /**
+     * Once a client has this many bytes of long answers that it has not confirmed, its member sends
+     * {@link ClientMessage.Returned} instead of further long answers.
+     */
     public static final int UNCONFIRMED_BYTES = 16 << 20;
 
-    /** The size from which an answer counts as long. */
+    /** The size from which an answer counts towards {@link #UNCONFIRMED_BYTES}. */
     public static final int LONG_ANSWER_BYTES = 1_024;
 
-    /** The most sequence numbers from a client's oldest open command to a new call's. */
+    /** The largest difference between the sequence numbers of a client's oldest open command and a new one. */
     public static final int WINDOW = 32_768;
 
-    /** The longest time that a member gives a request; more than any call has. */
+    /** The longest timeout that a member accepts for a request. It is longer than that of any call. */
     public static final long MAX_REQUEST_MILLIS = 3_600_000;
 
-    /** The longest time between two messages of a client. */
+    /** The longest time for which a client stays silent before it pings its member. */
     public static final long PING_NANOS = 2_000_000_000L;
 
-    /** The longest time for which a client that moves waits for its open requests. */
+    /** How long a client that switches to another member waits for its open requests at the old one. */
     public static final long DRAIN_NANOS = 1_000_000_000L;
 
     /** The longest time that a member takes to answer a {@link ClientMessage.Hello}. */

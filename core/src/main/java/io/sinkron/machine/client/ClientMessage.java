@@ -16,8 +16,9 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A message between a client and its member, apart from those of the cache. A connection loses nothing, so no
- * message is repeated or acknowledged for that reason. It keeps the order within each {@code ClientStream}. Immutable.
+ * A message between a client and its member, other than those of the cache. A connection loses no messages while it
+ * lasts, so none is resent or acknowledged to guard against loss. Messages keep their order within each
+ * {@code ClientStream}. Immutable.
  */
 @NullMarked
 public sealed interface ClientMessage extends Message {
@@ -35,12 +36,16 @@ public sealed interface ClientMessage extends Message {
      *
      * @param answeredBelow as in {@link io.sinkron.common.Command}
      * @param untilMillis as in {@link io.sinkron.common.Command}
-     * @param isWaiting whether the client knows that the command was applied, and only asks how it has ended
+     * @param isWaiting whether the client knows that the command was applied and is waiting for a lock, and only asks
+     *     for the result
      */
     record Propose(long sequence, long answeredBelow, long untilMillis, boolean isWaiting, CommandBody command)
             implements ClientMessage {}
 
-    /** Asks once for {@link Grants}, because the client has missed losses while it had no member. */
+    /**
+     * Asks for one {@link Grants} message, because the client may have missed the loss of a lock while it was
+     * disconnected.
+     */
     record AskGrants() implements ClientMessage {}
 
     /**
@@ -50,13 +55,19 @@ public sealed interface ClientMessage extends Message {
      */
     record Request(long id, long remainingMillis, int attempt, ClientRequest request) implements ClientMessage {}
 
-    /** Ends the wait of a {@link Request}, which is answered all the same. */
+    /** Asks the member to stop waiting on behalf of a {@link Request}. The request is still answered. */
     record Cancel(long id) implements ClientMessage {}
 
-    /** States that the client has the first so many {@link Answered} of this connection, and won't repeat their calls. */
+    /**
+     * Confirms that the client has received the first {@code answers} {@link Answered} messages of this connection, and
+     * won't repeat their requests.
+     */
     record Confirm(long answers) implements ClientMessage {}
 
-    /** Takes the place of {@link Confirm} from version 2 on, where answers overtake each other. It names their requests. */
+    /**
+     * Confirms the answers to the requests with these ids. It replaces {@link Confirm} from version 2 on, where answers
+     * can arrive out of order.
+     */
     record ConfirmEach(List<Long> ids) implements ClientMessage {}
 
     /** Asks for {@link Event}s. */
@@ -71,11 +82,12 @@ public sealed interface ClientMessage extends Message {
     record Welcome(long clusterId, long clusterMillis, Status status) implements ClientMessage {}
 
     /**
-     * The cluster as the member knows it; see {@code NodeStatus}. It precedes the answer of a call that changed it.
+     * The state of the cluster as the member sees it; see {@code NodeStatus}. If a call changes the status, the new
+     * status is sent before that call's answer.
      *
      * @param isServing whether the member has a lease and knows a leader
-     * @param storeFindings the member's findings about the stores of queues and caches. Version 1 has only the messages
-     *     of the critical ones
+     * @param storeFindings the member's findings about the stores of queues and caches. Version 1 of the protocol
+     *     carries only the texts of the critical ones
      */
     record Status(
             NodeId member,
@@ -97,33 +109,47 @@ public sealed interface ClientMessage extends Message {
     /** Answers a {@link Ping}. */
     record Pong(long sentNanos, long clusterMillis) implements ClientMessage {}
 
-    /** A command has its answer. */
+    /** Carries the final answer to a {@link Propose}. */
     record Applied(long sequence, Answer answer) implements ClientMessage {}
 
-    /** A command was applied, and waits. */
+    /** Reports that a {@link Propose} was applied and is waiting for a lock. Its result follows later. */
     record Waiting(long sequence) implements ClientMessage {}
 
-    /** An acquire neither waits nor holds all its locks, and its answer isn't kept. */
+    /**
+     * Reports that a lock request is no longer waiting and doesn't hold all its locks. The reason is unknown, because
+     * the cluster doesn't store the answer of a wait that has ended.
+     */
     record WaitEnded(long sequence) implements ClientMessage {}
 
-    /** The client's sessions, each with the sequences of its grants and the number of locks that they hold. */
+    /**
+     * Lists the locks that the client holds. For each of its sessions, it maps the sequence number of each granted
+     * request to the number of locks that the grant holds.
+     */
     record Grants(Map<String, Map<Long, Integer>> sessions) implements ClientMessage {}
 
-    /** A grant has ended without its holder. */
+    /** Reports that the client has lost a lock without releasing it, for example by a forced release. */
     record GrantLost(String session, long sequence) implements ClientMessage {}
 
     /** A session that the client has opened is over. */
     record SessionEnded(String session) implements ClientMessage {}
 
-    /** A {@link Request} has its answer. */
+    /** Carries the answer to a {@link Request}. */
     record Answered(long id, Answer answer) implements ClientMessage {}
 
-    /** A {@link Request} must be made again: at another member, or here once the client has confirmed its answers. */
+    /**
+     * Hands a {@link Request} back unanswered. The client must repeat it at another member, or at this one after it has
+     * confirmed its answers.
+     *
+     * @param maybeDone whether the request may already have taken effect
+     */
     record Returned(long id, boolean maybeDone) implements ClientMessage {}
 
     /** An event of the whole cluster, for a client that has subscribed. */
     record Event(NodeEvent event) implements ClientMessage {
-        /** Whether clients get events of this kind. They derive those of leaders, views and members from {@link Status}. */
+        /**
+         * Whether a member forwards this kind of event. Clients derive events about the leader and the members from
+         * {@link Status} instead.
+         */
         public static boolean isPassedOn(NodeEvent event) {
             return event instanceof NodeEvent.LockChanged
                     || event instanceof NodeEvent.LockForced

@@ -10,13 +10,13 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Decides when to raise the feature level. Every member of the group must know the new level, including members that
- * are down: one that returns with an older release could not read what was written meanwhile. A member reports its
- * level when it enters the view.
+ * Decides when to raise the feature level. Every member of the Raft group must support the new level, even a member
+ * that is down: if it returned with an older release, it could not read what was written meanwhile. A member reports
+ * the highest level that it supports when it enters the {@link View}, the list of live members.
  *
- * <p>A raised level ends the way back to the older release. So all members must have been in the view with the new
- * one for a delay, without a break. Every node counts that time, so that a change of the leader doesn't restart it.
- * Pure and single-threaded.
+ * <p>Once the level is raised, a rollback to the older release is impossible. All members must therefore first have
+ * been in the view with the new release for a configured delay, without interruption. Every member measures that time,
+ * so that a change of the leader doesn't restart it. Not thread-safe.
  */
 @NullMarked
 public final class FeatureLevelKeeper {
@@ -28,15 +28,15 @@ public final class FeatureLevelKeeper {
     private long dueNanos;
 
     /**
-     * @param delayNanos how long all members must have known a level
-     * @param retryNanos after how long a command that was not applied is proposed again
+     * @param delayNanos how long all members must have supported a level before the cluster is raised to it
+     * @param retryNanos the time after which the command is proposed again if it was not applied
      */
     public FeatureLevelKeeper(long delayNanos, long retryNanos) {
         this.delayNanos = delayNanos;
         this.retryNanos = retryNanos;
     }
 
-    /** Returns the highest level that a member knows; 0 if it isn't in the view. */
+    /** Returns the highest level that a member supports; 0 if it isn't in the view. */
     public static int levelOf(NodeId member, View active) {
         // planted: own-34
         return active.member(member).map(Member::level).orElse(0);
@@ -65,9 +65,9 @@ public final class FeatureLevelKeeper {
     }
 
     /**
-     * Returns the command that the leader proposes now, if the level can be raised.
+     * Returns the command that the leader should propose now to raise the level; empty if none is due.
      *
-     * @param level the present one
+     * @param level the cluster's current feature level
      */
     public Optional<RaiseLevel> due(int level, long now) {
         if (known <= level || now - dueNanos < 0) {
