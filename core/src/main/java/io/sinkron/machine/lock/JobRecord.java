@@ -13,15 +13,27 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The replicated record of one job, and the rules that derive its status. Stamps are in cluster time. All other times
- * come from wall clocks, as the ticks do, because cluster time may lag behind them. Not thread-safe.
+ * The replicated record of one scheduled job, and the rules that derive the job's status from it. Not thread-safe.
+ *
+ * <p>A <em>tick</em> is the scheduled time that identifies one run. An <em>instance</em> is a process that schedules
+ * the job; it announces its next tick in a {@link JobPlan}, and reports its runs. A tick is <em>covered</em> if it
+ * doesn't count as missed, because a run has happened since or the tick is excused.
+ *
+ * <p>Values named {@code stamp} are in cluster time. All other times come from wall clocks, as the ticks do, because
+ * cluster time may lag behind the wall clocks.
  */
 @NullMarked
 final class JobRecord extends ImageList.ImageElement<JobRecord> {
-    /** How long a tick, a stopped run or a request for a rerun may wait for an instance. */
+    /**
+     * How long a due tick, a stopped run or a requested rerun may wait for an instance to run it. After this time, the
+     * job counts as overdue or failing, or the request expires.
+     */
     private static final long GRACE_MILLIS = 60_000;
 
-    /** A tick that is used this long after the last report was run by an instance that doesn't report. */
+    /**
+     * If the job's lock records a tick more than this long after the last report, the run is assumed to be that of an
+     * instance that sends no reports.
+     */
     private static final long UNREPORTED_MILLIS = 3 * JobPlan.FREQUENT_MILLIS;
 
     private static final long RETENTION_MILLIS = Duration.ofDays(14).toMillis();
@@ -29,10 +41,13 @@ final class JobRecord extends ImageList.ImageElement<JobRecord> {
     final String name;
     private JobPlan plan = JobPlan.NONE;
 
-    /** An announced tick that was due when a later plan replaced it. It is overdue unless a run covers it. */
+    /**
+     * An announced tick that was already due when a new plan replaced it. It makes the job overdue unless it is
+     * covered.
+     */
     private long missedTick;
 
-    /** Ticks up to this time don't count, because the job was paused or had another schedule. */
+    /** Ticks up to this time don't count as missed, because the job was unknown, paused or on another schedule. */
     private long excusedMillis;
 
     private boolean isPaused;
@@ -52,7 +67,7 @@ final class JobRecord extends ImageList.ImageElement<JobRecord> {
     /**
      * The state of the job's lock.
      *
-     * @param token the fencing token of its holder; 0 if it has none
+     * @param token the fencing token of the lock's holder; 0 if the lock is free
      */
     record LockUse(long token, Optional<LastTick> lastTick) {
         boolean isFree() {
@@ -113,7 +128,8 @@ final class JobRecord extends ImageList.ImageElement<JobRecord> {
 
     void announce(JobPlan next, long plannedMillis, LockUse lock) {
         if (missedTick <= coveredMillis(lock)) {
-            // A tick that was still ahead when the instance made its plan belongs to a replaced schedule.
+            // Remember the old plan's tick as missed only if it was already due. If it was still in the future, the
+            // schedule has merely changed.
             if (plan.periodMillis() == 0 && plan.nextMillis() <= plannedMillis) {
                 missedTick = plan.nextMillis();
             }
@@ -124,7 +140,7 @@ final class JobRecord extends ImageList.ImageElement<JobRecord> {
         plan = next;
     }
 
-    /** Takes a report, which may be late or repeated. Returns whether it is the latest one. */
+    /** Records the report of a run, which may be late or repeated. Returns whether it is now the latest report. */
     boolean report(JobRun run, long stamp) {
         long token = run.fencingToken();
         boolean hasEnded = run.outcome() != Outcome.RUNNING;
@@ -137,7 +153,7 @@ final class JobRecord extends ImageList.ImageElement<JobRecord> {
         if (run.outcome() == Outcome.FAILED && token >= token(failure)) {
             failure = Optional.of(run);
         } else if (hasEnded && token == token(failure)) {
-            // The run only seemed lost.
+            // This run was recorded as lost, but has now reported its end, so it was no failure.
             failure = Optional.empty();
         }
         if (run.outcome() == Outcome.SUCCEEDED && token > token(success)) {
@@ -222,10 +238,11 @@ final class JobRecord extends ImageList.ImageElement<JobRecord> {
     private boolean hasUnreportedRun(LockUse lock, long stamp) {
         long usedStamp = lock.lastTick().map(LastTick::beganMillis).orElse(0L);
         boolean maySoonReport = !lock.isFree() && stamp - usedStamp < UNREPORTED_MILLIS;
-        // An outage can delay the command that counts the tick of a reported success.
+        // An outage can make the lock record a tick long after the success of that same run was reported.
         boolean isReported = last.filter(run -> run.outcome() == Outcome.SUCCEEDED && run.tick() == lock.tick())
                 .isPresent();
-        // The first run of a timer records the millisecond before its own tick, which may be delayed too.
+        // A new timer records the millisecond before its first tick. An outage can delay that command too, so a tick
+        // that precedes the reported one doesn't indicate an unreported run.
         boolean isEarlier = last.filter(run -> run.tick() > lock.tick()).isPresent();
         return usedStamp - runStamp > UNREPORTED_MILLIS && !maySoonReport && !isReported && !isEarlier;
     }
@@ -238,7 +255,8 @@ final class JobRecord extends ImageList.ImageElement<JobRecord> {
         } else if (missedTick > covered) {
             return missedTick;
         }
-        // If the announced tick is covered, a live instance is about to announce the next one.
+        // If the announced tick is already covered, expect a run from the covered time on, because a live instance
+        // would soon announce its next tick.
         return plan.nextMillis() > Math.max(0, lock.tick()) ? Math.max(plan.nextMillis(), covered) : Long.MAX_VALUE;
     }
 

@@ -17,9 +17,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The records of scheduled jobs. Their number and size are bounded, and they are outside the state budget, so that a
- * job can be paused while the store is full. An expired record is invisible, and is removed when its room is needed.
- * Not thread-safe.
+ * The replicated records of all scheduled jobs. Their number and size are limited, but they don't count towards the
+ * state budget, so that a job can be paused while the store is full. An expired record is invisible, and is removed
+ * when its room is needed.
+ *
+ * <p>A job runs under the lock of the same name, and a <em>tick</em> identifies one run; see {@link TickTable}. Not
+ * thread-safe.
  */
 @NullMarked
 final class JobTable {
@@ -36,7 +39,7 @@ final class JobTable {
         this.locks = locks;
     }
 
-    /** Adds the records to the image that has just begun. */
+    /** Adds the records to the snapshot that has just begun. */
     void beginImage() {
         image.add(list);
     }
@@ -51,7 +54,7 @@ final class JobTable {
         byName.put(job.name, job);
     }
 
-    /** Deletes a job's record, unless that would end a pause. */
+    /** Deletes a job's record, unless the job is paused, because deleting the record would resume it. */
     void forget(String name) {
         JobRecord job = byName.get(name);
         if (job != null && !job.isPaused()) {
@@ -60,7 +63,12 @@ final class JobTable {
         }
     }
 
-    /** @param lastToken no run can have a greater fencing token, and one that claimed to would hide all later runs */
+    /**
+     * Records a job's schedule, and its run if the report has one.
+     *
+     * @param lastToken an upper bound for the fencing tokens issued so far. A run with a greater token is ignored,
+     *     because it would hide the reports of all later runs
+     */
     LockAnswer report(LockCommand.ReportJob report, long lastToken, long stamp) {
         JobRecord job =
                 find(report.name(), stamp).orElseGet(() -> new JobRecord(report.name(), report.plannedMillis()));
@@ -94,7 +102,10 @@ final class JobTable {
                 : job.view(lock, stamp, control.wallMillis());
     }
 
-    /** Makes an operator's change, which has room beyond the limit for reports. Returns why it is refused. */
+    /**
+     * Applies an operator's change, and returns the reason if it is refused. Operators may create twice as many records
+     * as reports may, so that a job can be paused when reports have filled the table.
+     */
     private Optional<Reason> change(JobRecord job, long stamp, Runnable change) {
         if (!prepareChange(job, 2 * Limits.MAX_JOBS, stamp)) {
             return Optional.of(Reason.NO_ROOM);
@@ -103,7 +114,10 @@ final class JobTable {
         return Optional.empty();
     }
 
-    /** Stores a record if it is new, and renews it. Returns false if there is no room for it. */
+    /**
+     * Prepares a record for a change: adds it to the table if it is new, and postpones its expiry. Returns false if
+     * there is no room for it.
+     */
     private boolean prepareChange(JobRecord job, int limit, long stamp) {
         if (find(job.name, stamp).isEmpty()) {
             forget(job.name);
@@ -128,7 +142,10 @@ final class JobTable {
         return job != null && job.isPaused();
     }
 
-    /** Whether the last tick may be granted again. Only a free lock admits it, so no waiter outlasts the request. */
+    /**
+     * Whether the job's last tick may be granted again, because an operator has requested a rerun. The lock must be
+     * free, so that no caller queues for it and is granted the tick after the request has ended.
+     */
     boolean admitsAgain(String name, long tick, long stamp) {
         JobRecord job = byName.get(name);
         return job != null
@@ -137,7 +154,10 @@ final class JobTable {
                 && tick == lockOf(name).tick();
     }
 
-    /** Closes an open request at a grant. A repeated tick becomes unused, so that the usual rules apply to its run. */
+    /**
+     * Closes an open request for a rerun when the job's lock is granted. If the grant repeats the last tick, the
+     * recorded tick is set back by one, so that the rerun is treated like the tick's first run.
+     */
     void granted(String name, long tick, long stamp) {
         JobRecord job = byName.get(name);
         if (job != null && job.hasOpenRequest(stamp)) {

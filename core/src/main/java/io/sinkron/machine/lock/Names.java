@@ -8,8 +8,8 @@ final class Names {
     private Names() {}
 
     /**
-     * Compares names by the unsigned bytes of their UTF-8 form, which is the order of their code points. No encoding is
-     * needed: UTF-16 differs only in that surrogates must come after all other characters.
+     * Compares names by the unsigned bytes of their UTF-8 form, which is the order of their code points. The names
+     * needn't be encoded for that: it is the order of their chars, except that surrogates sort after all others.
      */
     static int compare(String a, String b) {
         int length = Math.min(a.length(), b.length());

@@ -4,8 +4,8 @@ import io.sinkron.common.Command.CommandBody;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Reads the first sessions after an id. It has no wire form: a member answers it from its own table, and a client asks
- * its member for all sessions instead.
+ * A read of up to {@code limit} sessions whose ids sort after {@code after}. It is never sent over the network: a
+ * member answers it from its own table, and a client asks its member for all sessions instead.
  */
 @NullMarked
 public record SessionPageRead(String after, int limit) implements CommandBody {

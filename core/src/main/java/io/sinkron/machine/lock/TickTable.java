@@ -17,8 +17,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The last tick for which each lock was granted. It outlives the hold and its session, and so does the way back: a
- * grant that never reached its caller restores the tick before it, however long its node was cut off. Not thread-safe.
+ * Records the last tick for which each lock was granted, so that a job runs only once for each tick. A <em>tick</em> is
+ * a number that identifies one run of a job, usually its scheduled time.
+ *
+ * <p>An entry stays after the lock is released and its session has ended. It also keeps the previous tick, which is
+ * restored if the grant never reached its caller, however long that caller's node was disconnected. Not thread-safe.
  */
 @NullMarked
 final class TickTable {
@@ -28,7 +31,9 @@ final class TickTable {
     private final ImageWalk image;
     private final ImageList<Entry> list;
     private final TreeMap<String, Entry> byName = new TreeMap<>(Names::compare);
-    /** Never iterated. */
+    /**
+     * The entries by the command that was granted the tick. Never iterated, so its order can't make replicas differ.
+     */
     private final HashMap<CommandId, Entry> byGrant = new HashMap<>();
 
     private long bytes;
@@ -46,7 +51,7 @@ final class TickTable {
         this.list = new ImageList<>(image, entry -> image.write(entry.value));
     }
 
-    /** Adds the entries to the image that has just begun. */
+    /** Adds the entries to the snapshot that has just begun. */
     void beginImage() {
         image.add(list);
     }
@@ -56,24 +61,29 @@ final class TickTable {
         return Optional.ofNullable(byName.get(lock)).map(entry -> entry.value.last());
     }
 
-    /** Whether a request names a tick that is not above the lock's last one. */
+    /** Whether {@code tick} is present and not later than the lock's last tick, so that it must not run. */
     boolean isPast(String lock, OptionalLong tick) {
         return tick.isPresent()
                 && last(lock).filter(last -> tick.getAsLong() <= last.tick()).isPresent();
     }
 
-    /** Notes that a command was granted the lock for a later tick. */
+    /**
+     * Records a lock's new last tick and the command that was granted it, and keeps the previous tick for
+     * {@link #giveBack}.
+     */
     void granted(LastTick tick, CommandId grant) {
         add(new OfTick(tick, Optional.of(grant), forget(tick.name())));
     }
 
-    /** Notes that the job of a later tick has returned. Nothing gives such a tick back. */
+    /** Records a lock's last tick for good, as when its job has finished. {@link #giveBack} can't undo this. */
     void finished(LastTick tick) {
         forget(tick.name());
         add(new OfTick(tick, Optional.empty(), Optional.empty()));
     }
 
-    /** Restores the tick before a grant whose job never began, unless a later tick has begun since. */
+    /**
+     * Undoes {@link #granted} for a grant whose job never began. Does nothing if another tick has been recorded since.
+     */
     void giveBack(CommandId grant) {
         Entry entry = byGrant.get(grant);
         if (entry != null) {
@@ -103,11 +113,14 @@ final class TickTable {
         return Optional.of(entry.value.last());
     }
 
-    /** Returns the first ticks whose names have this prefix and follow {@code after}. */
+    /**
+     * Returns up to {@code limit} ticks, in order of their names, whose names have the prefix and sort after
+     * {@code after}.
+     */
     List<LastTick> page(String prefix, String after, int limit) {
         SortedMap<String, Entry> rest =
                 Names.compare(prefix, after) > 0 ? byName.tailMap(prefix, true) : byName.tailMap(after, false);
-        // A stream would first count all entries of the rest.
+        // A loop is used because a stream would first compute the size of the tail map, which visits all its entries.
         List<LastTick> page = new ArrayList<>();
         for (Entry entry : rest.values()) {
             if (page.size() == limit || !entry.value.last().name().startsWith(prefix)) {
