@@ -15,8 +15,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Takes the bodies and headers of messages out of an answer that is remembered, and puts them back from the queue if
- * the answer is needed. That happens only at a node that has skipped its own command by installing a snapshot. Pure.
+ * Removes the message bodies and headers from a queue's answer before the replicated state remembers it, which saves
+ * heap, and restores them from the queue if the answer is needed again. That happens only when a node has installed a
+ * snapshot instead of applying its own command, and so has missed the original answer. Pure functions.
  */
 @NullMarked
 public final class AnswerBodies {

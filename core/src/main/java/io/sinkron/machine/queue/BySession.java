@@ -8,10 +8,13 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
-/** Finds the elements that belong to a session, so that its end costs nothing for all others. Pure. */
+/**
+ * An index of elements by session, so that the end of a session can be handled without scanning the elements of other
+ * sessions. Not thread-safe.
+ */
 @NullMarked
 final class BySession<T> {
-    /** Never iterated. */
+    /** The elements of each session. Never iterated, so its order can't make behaviour nondeterministic. */
     private final Map<String, Set<T>> elements = new HashMap<>();
 
     private int size;

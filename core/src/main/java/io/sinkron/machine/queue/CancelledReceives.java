@@ -9,30 +9,34 @@ import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Delays the answer of a session's cancelled receive until the messages that it may still get are back in their queue.
- * The caller closes the session only after that answer. Otherwise the session's end could overtake the give-back, and
- * the queue would take the messages for those of a crashed consumer. Pure.
+ * Delays the answer to a cancelled receive until any messages that it still gets have been returned to their queue. The
+ * call that returns them is a <em>give-back</em>. The caller closes its session only after this answer. Otherwise the
+ * end of the session could overtake the give-back, and the queue would treat the messages as those of a crashed
+ * consumer. Not thread-safe.
  */
 @NullMarked
 final class CancelledReceives {
-    /** The longest delay: several repetitions of a lost message, and no longer than a session waits for its consumers. */
+    /**
+     * The longest delay. It allows a lost message to be resent several times, and is no longer than a closing session
+     * waits for its consumers.
+     */
     private static final long PATIENCE_NANOS = 4 * OutStreams.RESEND_NANOS;
 
     private final List<QueueEffect> out;
     private final Timers<OpenCall> timers = new Timers<>();
 
-    /** The timer of each receive whose answer is delayed. Never iterated. */
+    /** The timer of each receive whose answer is delayed. Never iterated, so its order doesn't matter. */
     private final Map<OpenCall, Timers.Timer<OpenCall>> delayed = new HashMap<>();
 
-    /** The receive of each give-back that is under way. Never iterated. */
+    /** The receive that each give-back in progress belongs to. Never iterated, so its order doesn't matter. */
     private final Map<OpenCall, OpenCall> byGiveBack = new HashMap<>();
 
-    /** @param out takes the answers */
+    /** @param out the list to which the delayed answers are added */
     CancelledReceives(List<QueueEffect> out) {
         this.out = out;
     }
 
-    /** Delays the answer of a call that is being cancelled, if it has a session and has left this node. */
+    /** Delays the answer to a receive that is being cancelled, if it belongs to a session and has already been sent. */
     void add(OpenCall call, long now) {
         boolean hasLeft = call.stage == OpenCall.Stage.SENT || call.stage == OpenCall.Stage.PROPOSED;
         if (hasLeft && !call.request.isDequeueOf("")) {
@@ -51,7 +55,10 @@ final class CancelledReceives {
         }
     }
 
-    /** Takes the end of a give-back, or of a receive that has got no message. */
+    /**
+     * Sends the delayed answer, if any, when a give-back has ended, or when the receive itself has ended without
+     * messages.
+     */
     void ended(OpenCall call) {
         OpenCall ofGiveBack = byGiveBack.remove(call);
         OpenCall receive = ofGiveBack == null ? call : ofGiveBack;

@@ -10,9 +10,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The headers of a dead letter, held compactly. Dead letters gain two headers even when the state is full, and a sorted
- * map of those two would double the heap of a small message. This map equals the one that it was made from and has the
- * same order, so answers, snapshots and the counted size don't change. Immutable.
+ * A compact, immutable map of a dead letter's headers. Every dead letter gets two additional headers, even when the
+ * replicated state is full, and a sorted map of those two would double the heap of a small message. This map equals the
+ * map that it was made from and has the same order, so it changes no answer, snapshot or size estimate.
  */
 @NullMarked
 final class DeadLetterHeaders extends AbstractMap<String, String> {
@@ -22,7 +22,7 @@ final class DeadLetterHeaders extends AbstractMap<String, String> {
     private final Map<String, String> others;
     private final String queue;
 
-    /** In UTF-8, which is how the log has it. A string would take two bytes a character unless all are Latin-1. */
+    /** The reason in UTF-8, as in the log. A string would take two bytes a character unless all are Latin-1. */
     private final byte[] reason;
 
     private DeadLetterHeaders(Map<String, String> others, String queue, byte[] reason) {
@@ -34,7 +34,7 @@ final class DeadLetterHeaders extends AbstractMap<String, String> {
     /**
      * Returns a compact map that equals a dead letter's headers. Returns any other headers unchanged.
      *
-     * @param previous the headers of the queue's previous message, whose equal parts the result shares
+     * @param previous the headers of the queue's previous message, from which equal parts are reused to save heap
      */
     static Map<String, String> compact(Map<String, String> headers, Map<String, String> previous) {
         String queue = headers.get(QUEUE);
@@ -51,7 +51,7 @@ final class DeadLetterHeaders extends AbstractMap<String, String> {
             queue = queue.equals(last.queue) ? last.queue : queue;
         }
         Map<String, String> compact = new DeadLetterHeaders(others, queue, reason.getBytes(StandardCharsets.UTF_8));
-        // Half of a surrogate pair doesn't survive the encoding.
+        // Keep the original map if the reason has an unpaired surrogate, which UTF-8 can't represent.
         return reason.equals(compact.get(REASON)) ? compact : headers;
     }
 

@@ -16,8 +16,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deduplication ids with the ids of their messages, oldest first, in {@value #ID_BYTES} bytes of heap each whatever
- * their length.
+ * Maps the deduplication ids of a queue to the ids of their messages, oldest first. Each id takes about
+ * {@value #ID_BYTES} bytes of heap, whatever its length. An entry has these fields, with their sizes in bytes; the last
+ * four encode the message's id:
  *
  * <pre>
  *   entry = hash(12) time(6) epoch(7) sequence(6) length of the nonce(1) nonce(8)
@@ -31,13 +32,15 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class DeduplicationIds {
-    /** The length of an entry, also in images. */
+    /** The length of an entry, both in memory and in snapshots. */
     static final int ENTRY_BYTES = 40;
 
-    /** An entry, at most 5 bytes of its block, and at most 14 bytes of the hash table. */
+    /**
+     * The heap counted for each id: its entry, up to 5 bytes of block overhead, and up to 14 bytes of the hash table.
+     */
     static final int ID_BYTES = 60;
 
-    /** The arrays and the block of the first id. */
+    /** The fixed heap of the arrays and the first block, which are allocated when the first id is added. */
     private static final int FIRST_BYTES = 160;
 
     private static final int TIME = 12;
@@ -49,13 +52,16 @@ final class DeduplicationIds {
     private static final int BLOCK_ENTRIES = 16;
     private static final int MIN_SLOTS = 8;
 
-    /** Positions wrap around here, far above the number of entries that fit into a heap's share. */
+    /** An entry's position is its running number modulo this value, which is far more entries than a queue can hold. */
     private static final long POSITIONS = 1 << 30;
 
     private static final int[] NO_SLOTS = new int[0];
     private static final Block[] NO_BLOCKS = new Block[0];
 
-    /** Consecutive entries. The array is replaced and never changed, so an image may refer to it. */
+    /**
+     * Up to {@link #BLOCK_ENTRIES} consecutive entries. The array is replaced instead of modified, so that a snapshot
+     * in progress can refer to it.
+     */
     private static final class Block extends ImageElement<Block> {
         byte[] entries = new byte[0];
 
@@ -66,7 +72,7 @@ final class DeduplicationIds {
             return removed + entries.length / ENTRY_BYTES;
         }
 
-        /** Returns the content of a slot for an entry; never 0. */
+        /** Returns the position of an entry, as stored in the hash table. It is never 0, which denotes a free slot. */
         int position(int entry) {
             return (int) ((number() * BLOCK_ENTRIES + entry) % POSITIONS) + 1;
         }
@@ -74,17 +80,17 @@ final class DeduplicationIds {
 
     private final ImageList<Block> blocks;
 
-    /** The blocks by their numbers, which are consecutive. */
+    /** A circular index of the blocks, whose numbers are consecutive: a block is at its number modulo the length. */
     private Block[] ring = NO_BLOCKS;
 
-    /** The position of the newest entry of each hash; 0 for a free slot. */
+    /** The hash table. A slot holds the position of the newest entry with a given hash, or 0 if it is free. */
     private int[] slots = NO_SLOTS;
 
     private @Nullable Block newest;
     private @Nullable TreeMap<Long, Bytes> loading;
     private int size;
 
-    /** @param writer writes the entries of a block, with its number, to the open image of the walk */
+    /** @param writer writes the entries of a block, with the block's number, to the snapshot in progress */
     DeduplicationIds(ImageWalk walk, ObjLongConsumer<Bytes> writer) {
         this.blocks = new ImageList<>(walk, block -> writer.accept(Bytes.wrap(block.entries), block.number()));
     }
@@ -99,7 +105,10 @@ final class DeduplicationIds {
         return size == 0 ? Long.MAX_VALUE : read(blocks.first().entries, TIME, EPOCH);
     }
 
-    /** Returns the id of the message that was stored with a deduplication id after a time; null if there is none. */
+    /**
+     * Returns the id of the message that was stored with this deduplication id after {@code afterMillis}; null if there
+     * is none.
+     */
     @Nullable
     String messageOf(String id, long afterMillis) {
         int position = size == 0 ? 0 : slots[slotOf(hash(id), 0)];
@@ -117,7 +126,10 @@ final class DeduplicationIds {
                 + HexFormat.of().formatHex(entries, at + NONCE, at + NONCE + nonceLength);
     }
 
-    /** Adds an id as the newest one. An older entry of the same id is not found any more, and is removed in its turn. */
+    /**
+     * Adds an id as the newest entry. An older entry of the same id can no longer be found, but stays until it is the
+     * oldest and is removed.
+     */
     void add(String id, String messageId, long nowMillis) {
         String[] parts = messageId.split("-", 3);
         byte[] nonce = HexFormat.of().parseHex(parts[2]);
@@ -189,7 +201,7 @@ final class DeduplicationIds {
         size = 0;
     }
 
-    /** Makes the smallest ring for the blocks whose length is a power of two. */
+    /** Rebuilds {@link #ring} with the smallest power-of-two length that exceeds the number of blocks. */
     private void arrange() {
         ring = new Block
                 [2
@@ -209,7 +221,7 @@ final class DeduplicationIds {
         }
     }
 
-    /** Returns the slot of the hash at an offset, or the free slot where it belongs. */
+    /** Returns the slot that holds the hash found at {@code source[from]}, or the free slot where that hash belongs. */
     private int slotOf(byte[] source, int from) {
         int slot = home(source, from);
         while (slots[slot] != 0) {
@@ -222,7 +234,10 @@ final class DeduplicationIds {
         return slot;
     }
 
-    /** Frees a slot, and moves later entries up that could not be found across the gap (Knuth 6.4, algorithm R). */
+    /**
+     * Frees a slot, and shifts later entries into the gap if a lookup would otherwise miss them (Knuth 6.4, algorithm
+     * R).
+     */
     private void free(int slot) {
         int gap = slot;
         for (int next = wrapped(gap + 1); slots[next] != 0; next = wrapped(next + 1)) {
@@ -280,18 +295,20 @@ final class DeduplicationIds {
         return Bytes.wrap(all.array());
     }
 
-    /** Adds the ids to the open image of the walk. */
+    /** Adds the ids to the snapshot in progress. */
     void addTo(ImageWalk walk) {
         walk.add(blocks);
     }
 
-    /** Takes entries of an image, which come in any order. Call {@link #loaded} after the last ones. */
+    /**
+     * Collects a block of entries from a snapshot. Blocks may come in any order; call {@link #loaded} after the last.
+     */
     void load(long number, Bytes entries) {
         loading = loading == null ? new TreeMap<>() : loading;
         loading.put(number, entries);
     }
 
-    /** Completes the ids after the last entries of an image. */
+    /** Adds the blocks that {@link #load} has collected, in the order of their numbers. */
     void loaded() {
         while (loading != null && !loading.isEmpty()) {
             byte[] entries = loading.pollFirstEntry().getValue().array();

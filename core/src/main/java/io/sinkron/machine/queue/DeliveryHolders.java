@@ -17,62 +17,77 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows in which of an owner's queues a session may hold deliveries, which return at once when the session ends. A
- * queue is <i>uncertain</i> while any session may hold some: after an earlier owner, or with too many sessions.
+ * Tracks which sessions may hold unacknowledged deliveries of the queues that this member owns, so that the messages
+ * can be returned to their queues as soon as a session ends.
  *
- * <p>The ends of many sessions may need a request for each pair of session and queue. So an end is only noted, and
- * {@link #poll} creates the requests as earlier ones are answered. Pure.
+ * <p>A queue is <em>uncertain</em> if its holders aren't known, for example because it had another owner before, or has
+ * too many sessions to track. An uncertain queue is asked to return the deliveries of every session that ends.
+ *
+ * <p>When many sessions end, a request may be needed for each pair of session and queue. An end is therefore only
+ * recorded, and {@link #poll} creates the requests gradually, as earlier ones are answered. Not thread-safe.
  */
 @NullMarked
 final class DeliveryHolders {
     private static final int MAX_SESSIONS_OF_QUEUE = 1_024;
 
-    /** The most unanswered requests. Uncertain queues get half, so that they don't delay the known deliveries. */
+    /**
+     * The most unanswered requests. Uncertain queues may use only half of them, so that they don't delay the return of
+     * known deliveries.
+     */
     static final int MAX_RETURNS = 512;
 
     /** How many sessions an uncertain queue is asked about before the next queue has its turn. */
     private static final int SESSIONS_IN_A_ROW = 64;
 
-    /** How long after a session's end a new owner asks about it: longer than a change of the owner takes. */
+    /**
+     * A queue's new owner also returns the deliveries of sessions that ended up to this long ago. The time is longer
+     * than a change of the owner takes.
+     */
     private static final long RECENT_NANOS = 60_000_000_000L;
 
-    /** The most ends that are remembered for that; the deliveries of others return at their timeout. */
+    /**
+     * The most ended sessions that a queue's new owner asks about. The deliveries of others return at their visibility
+     * timeout.
+     */
     private static final int MAX_RECENT = 64;
 
-    /** The most ends that are remembered while an uncertain queue is behind. */
+    /** The most ended sessions that are remembered while an uncertain queue has yet to be asked about them. */
     private static final int MAX_ENDS = 16_384;
 
     private record End(String session, long atNanos) {}
 
-    /** The sessions of each queue, the oldest first. Never iterated. */
+    /** The sessions that may hold deliveries of each queue, the oldest first. The map itself is never iterated. */
     private final Map<String, Set<String>> sessions = new HashMap<>();
 
     private final BySession<String> queues = new BySession<>();
 
-    /** The ended sessions that may still have known queues. */
+    /** The ended sessions whose known queues may not all have been asked to return their deliveries yet. */
     private final Set<String> ending = new LinkedHashSet<>();
 
-    /** The last ends, by consecutive numbers. */
+    /** The sessions that have ended most recently, numbered consecutively. */
     private final TreeMap<Long, End> ends = new TreeMap<>();
 
-    /** The uncertain queues that were asked about all ends. */
+    /** The uncertain queues that have been asked about every ended session. */
     private final Set<String> current = new LinkedHashSet<>();
 
-    /** The other uncertain queues in the order of their turns, each with the number of its next end. */
+    /**
+     * The uncertain queues that still have to be asked, in round-robin order. Each maps to the number, in
+     * {@link #ends}, of the next session to ask about.
+     */
     private final Map<String, Long> behind = new LinkedHashMap<>();
 
-    /** Never iterated. */
+    /** The requests from {@link #poll} that are still in progress. */
     private final Set<InternalRequest> unanswered = new HashSet<>();
 
     private long nextEnd;
     private Predicate<String> isOpen = session -> false;
 
-    /** See {@link QueueBroker#sessions}. */
+    /** Sets the test for whether a session is open; see {@link QueueBroker#sessions}. */
     void sessions(Predicate<String> open) {
         isOpen = open;
     }
 
-    /** Notes that a session has received messages; the empty name stands for none. */
+    /** Notes that a session has received messages of a queue. An empty name means that the consumer has no session. */
     void delivered(String queue, String session) {
         if (session.isEmpty()) {
             return;
@@ -95,7 +110,7 @@ final class DeliveryHolders {
         });
     }
 
-    /** Notes that any session may hold deliveries of a queue. */
+    /** Makes a queue uncertain, because any session may hold deliveries of it. */
     void doubt(String queue) {
         if (!behind.containsKey(queue)) {
             current.add(queue);
@@ -103,8 +118,9 @@ final class DeliveryHolders {
     }
 
     /**
-     * Notes that an earlier owner may have delivered messages, also to sessions that have just ended. That owner may have
-     * been dead by then, as when it ran the consumer itself.
+     * Notes that this member has become a queue's owner. The queue is uncertain, and is also asked about sessions that
+     * ended recently. The previous owner may have died before it returned their deliveries, for example if the consumer
+     * ran in the same process.
      */
     void claimed(String queue, long now) {
         doubt(queue);
@@ -117,7 +133,10 @@ final class DeliveryHolders {
         }
     }
 
-    /** Takes all sessions that hold deliveries of a queue. */
+    /**
+     * Sets the complete list of sessions that hold deliveries of a queue. The queue is then no longer uncertain, unless
+     * there are too many sessions to track.
+     */
     void learn(String queue, Set<String> holders) {
         if (holders.size() <= MAX_SESSIONS_OF_QUEUE) {
             clear(queue);
@@ -134,7 +153,7 @@ final class DeliveryHolders {
         return current.contains(queue) || behind.containsKey(queue);
     }
 
-    /** Forgets a queue, because it has no open delivery, or the owner doesn't keep it any longer. */
+    /** Forgets a queue, because it has no open delivery, or because this member has stopped serving it. */
     void clear(String queue) {
         current.remove(queue);
         behind.remove(queue);
@@ -156,8 +175,8 @@ final class DeliveryHolders {
     }
 
     /**
-     * Takes the next request that returns deliveries; null if none is due, or too many are unanswered. Skips a session
-     * whose id is in use again.
+     * Returns the next request that gives an ended session's deliveries back to a queue; null if none is needed, or too
+     * many are unanswered. Skips a session whose id is in use again.
      */
     @Nullable
     InternalRequest poll() {
@@ -200,7 +219,7 @@ final class DeliveryHolders {
         return request;
     }
 
-    /** Notes that one of the broker's own requests has ended, in whichever way. */
+    /** Notes that an internal request has ended, successfully or not, which may make room for another. */
     void answered(InternalRequest request) {
         unanswered.remove(request);
     }

@@ -19,31 +19,40 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gathers the calls of this node that skip their queue's owner, and makes {@link QueueCommand.Direct} commands of them.
- * These are sends, acks, extensions, and receives that will probably get a message, for queues in the replicated state.
+ * Batches the queue calls that this node proposes to the log itself, as {@link QueueCommand.Direct} commands, instead
+ * of sending them to the member that owns the queue. These <em>direct</em> calls are sends, acks, extensions, and
+ * receives that will probably get a message, for queues in the replicated state.
  *
- * <p><b>The choice</b> rests on this node's replica, which may be behind. Both paths give correct answers, so a wrong
- * choice only costs time. A call that would feed a waiting consumer goes to the owner, which then stores and delivers
- * with one command.
+ * <p><b>The choice of the path</b> is based on this node's replica, which may be behind. Both paths give correct
+ * answers, so a wrong choice only costs time. A call that would make a message available to a waiting consumer goes to
+ * the owner, which can then store and deliver the message with one command.
  *
- * <p><b>Order.</b> A command may be lost and sent again behind later ones, and either path may overtake the other. So
- * the sends to one queue are under way in one command or at the owner, never both; further ones wait here. Pure.
+ * <p><b>Order.</b> A command may be lost and resent after later ones, and either path may overtake the other. The sends
+ * to one queue are therefore in flight either in a single command or at the owner, and further sends wait here.
+ *
+ * <p>The store remembers a send by its random <em>nonce</em>, to recognize a retry. Once the caller has the answer, the
+ * nonce is <em>settled</em>, and a later command tells the store to forget it. Not thread-safe.
  */
 @NullMarked
 final class DirectCalls {
-    /** The most commands under way. Calls gather behind them, so commands grow with the load. */
+    /** The most commands in flight. Further calls accumulate meanwhile, so commands get larger as the load grows. */
     private static final int MAX_COMMANDS = 8;
 
     /** The most calls in one command. */
     private static final int MAX_CALLS = 512;
 
-    /** The most nonces that wait for a command. The store forgets others after their time. */
+    /** The most settled nonces that wait here for a command. Further ones are left to the queue's owner. */
     private static final int MAX_SETTLED = 4_096;
 
-    /** How many nonces are worth a command of their own at a quiet node; {@link #MAX_CALLS} are at a busy one. */
+    /**
+     * On an idle node, this many settled nonces trigger a command even if there is no call to send. A busy node waits
+     * for {@link #MAX_CALLS} of them.
+     */
     private static final int QUIET_SETTLED = 16;
 
-    /** One operation of a command, and its call; null for an operation without one. */
+    /**
+     * One operation of a command, and the call that it serves. The call is null if the operation only settles nonces.
+     */
     record Step(QueueOp operation, @Nullable OpenCall call) {}
 
     /** The open sends of this node to one queue. */
@@ -58,7 +67,10 @@ final class DirectCalls {
     private final Nonces nonces;
     private final Map<String, Sends> sends = new HashMap<>();
 
-    /** The calls for the next command. A send stands for those that wait behind it, too. */
+    /**
+     * The calls for the next command. Only a queue's first send is in this set; the sends that wait behind it are added
+     * when the command is built.
+     */
     private final Set<OpenCall> gathered = new LinkedHashSet<>();
 
     private final Set<OpenCall> forOwners = new LinkedHashSet<>();
@@ -74,12 +86,14 @@ final class DirectCalls {
         this.nonces = nonces;
     }
 
-    /** Sets whether further calls may skip the owners. */
+    /** Sets whether further calls may be proposed directly, instead of being sent to their queue's owner. */
     void allow(boolean allowed) {
         isAllowed = allowed;
     }
 
-    /** Takes a new call of a client. It goes into a command, or {@link #pollForOwner} returns it, now or later. */
+    /**
+     * Accepts a new call. It either goes into a command or is returned by {@link #pollForOwner}, possibly after a wait.
+     */
     void add(OpenCall call) {
         call.stage = OpenCall.Stage.GATHERED;
         if (call.isSend()) {
@@ -108,7 +122,9 @@ final class DirectCalls {
         }
     }
 
-    /** Returns a queue of the replica; null if it isn't there, or if no call may skip its owner. */
+    /**
+     * Returns a queue's table in this node's replica; null if the queue isn't there, or direct calls aren't allowed.
+     */
     private @Nullable QueueTable table(String queue) {
         return isAllowed ? replica.get().existing(queue) : null;
     }
@@ -119,7 +135,8 @@ final class DirectCalls {
             return false;
         }
         if (!(call.request instanceof QueueRequest.Operate operate)) {
-            // The owner must know a client's receive, to take its messages back when the client repeats it.
+            // A receive that is relayed for a client must go to the owner, which returns its messages to the queue if
+            // the client has lost the answer and repeats the receive.
             return call.isDequeue() && call.relay.isEmpty() && table.canDeliver();
         }
         boolean hasWaiter = table.isAwaited() && !table.canDeliver();
@@ -129,7 +146,7 @@ final class DirectCalls {
         return call.isSend() ? !hasWaiter : operate.operation() instanceof QueueOp.Extend;
     }
 
-    /** Takes the next call that must go to its queue's owner; null for none. */
+    /** Removes and returns the next call that must go to its queue's owner; null if there is none. */
     @Nullable
     OpenCall pollForOwner() {
         return forOwners.isEmpty() ? null : removeFirst(forOwners);
@@ -141,7 +158,7 @@ final class DirectCalls {
         return first;
     }
 
-    /** Takes the end of a client's call, on either path. */
+    /** Notes that a call has ended, on either path, and lets the sends that wait behind it proceed. */
     void ended(OpenCall call) {
         if (call.stage == OpenCall.Stage.PROPOSED) {
             call.stage = OpenCall.Stage.ABANDONED;
@@ -161,8 +178,8 @@ final class DirectCalls {
     }
 
     /**
-     * Lets the store forget an enqueue with the next command, because its caller has the answer. Returns false if that
-     * is left to the queue's owner.
+     * Tells the store, with the next command, to forget a send's nonce, because the caller has the answer. Returns
+     * false if the nonce must be settled through the queue's owner instead.
      */
     boolean settled(String queue, Bytes nonce) {
         if (table(queue) == null || settledCount >= MAX_SETTLED) {
@@ -174,9 +191,10 @@ final class DirectCalls {
     }
 
     /**
-     * Makes commands of the gathered calls, for the view of this epoch.
+     * Proposes commands for the gathered calls, up to the limit on commands in flight.
      *
-     * @param isOwnerIdle whether this node has no call at the store as an owner
+     * @param viewEpoch the number of the current view (set of members); the commands have no effect in a later view
+     * @param isOwnerIdle whether the queues that this node owns have no operation in progress at the store
      */
     void flush(List<QueueEffect> effects, long viewEpoch, boolean isOwnerIdle) {
         int enough = isOwnerIdle && isIdle() ? QUIET_SETTLED : MAX_CALLS;
@@ -195,7 +213,7 @@ final class DirectCalls {
         }
     }
 
-    /** Takes the steps of the next command, by queue. */
+    /** Removes the calls and nonces for the next command, and returns their steps by queue. */
     private Map<String, List<Step>> nextSteps() {
         Map<String, List<Step>> steps = new LinkedHashMap<>();
         Set<OpenCall> from = gathered;
@@ -221,7 +239,10 @@ final class DirectCalls {
         return steps;
     }
 
-    /** The log applies a command once, so the store needn't remember a plain send that no client can repeat. */
+    /**
+     * Returns the store operation for a call. A member's own plain send isn't remembered by the store, because the log
+     * applies each command only once, and no client can repeat the send.
+     */
     private QueueOp operation(OpenCall call) {
         if (call.request instanceof QueueRequest.Dequeue dequeue) {
             return dequeue.receive(nonces.next());

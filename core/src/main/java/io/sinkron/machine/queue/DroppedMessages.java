@@ -11,21 +11,22 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Counts the messages that a store has dropped because their queues have no dead-letter queue, and makes findings of
- * them. A queue is forgotten 15 minutes after its last drop. No part of the replicated state; not thread-safe.
+ * Counts the messages that a store has dropped because their queues have no dead-letter queue, and reports them as
+ * findings. A queue is forgotten 15 minutes after its last drop. The counts are not part of the replicated state. Not
+ * thread-safe.
  */
 @NullMarked
 public final class DroppedMessages {
     private static final long LISTED_MILLIS = Duration.ofMinutes(15).toMillis();
 
-    /** Further queues are counted together. */
+    /** The most queues that are counted separately. Any further queues share one count. */
     private static final int MAX_QUEUES = 16;
 
     private static final String OTHERS = "(others)";
 
     private final Map<String, Tally> queues = new LinkedHashMap<>();
 
-    /** Why a message has died. The scripts for Redis count in this order. */
+    /** The reason why a message was dropped. The Redis scripts report their counts in the order of these constants. */
     public enum Cause {
         REJECTED("rejected by a consumer"),
         MAX_DELIVERIES("failed as often as the queue allows"),
@@ -44,10 +45,10 @@ public final class DroppedMessages {
     }
 
     /**
-     * Adds drops, and returns the finding that has them.
+     * Adds to a queue's counts of dropped messages, and returns the updated finding.
      *
-     * @param counts not empty
-     * @param nowMillis of any clock that doesn't go back
+     * @param counts the number of dropped messages for each cause; must not be empty
+     * @param nowMillis the current time, from any clock that never goes back
      */
     public Finding add(String queue, Map<Cause, Long> counts, long nowMillis) {
         expire(nowMillis);

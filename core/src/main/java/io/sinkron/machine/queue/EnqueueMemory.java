@@ -17,15 +17,17 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The record of a queue's past enqueues, so that a repeated one stores nothing: deduplication ids, idempotency keys,
- * and the nonces of enqueues that aren't settled. {@link QueueTable} has the rules.
+ * Remembers a queue's past enqueues, so that a repeated enqueue stores nothing. An enqueue is recognized by a message's
+ * deduplication id, by its idempotency key, or by its random <em>nonce</em>. A nonce is kept until the enqueue is
+ * <em>settled</em>, which means that its caller has the answer. {@link QueueTable} applies the rules.
  *
- * <p>At feature level 1 deduplication ids are kept as text. From level 2 on they are hashed, and those of moved messages
- * are kept apart, because the queue's window doesn't apply to them. Not thread-safe.
+ * <p>At feature level 1, deduplication ids are kept as text. From level 2 on, they are hashed. The ids of messages that
+ * were moved here from another queue are then kept separately, because the queue's deduplication window doesn't apply
+ * to them. Not thread-safe.
  */
 @NullMarked
 final class EnqueueMemory {
-    /** The time of something that doesn't exist. */
+    /** The time that is returned if there is no entry. It is later than every real time. */
     static final long NEVER = Long.MAX_VALUE;
 
     /** How long idempotency keys and the ids of moved messages live. */
@@ -48,7 +50,7 @@ final class EnqueueMemory {
     private long windowMillis = QueueSettings.defaults().deduplicationWindowMillis();
     private boolean isHashing;
 
-    /** @param image the walk of all queues */
+    /** @param image writes the snapshots of all queues */
     EnqueueMemory(String queue, ImageWalk image) {
         this.image = image;
         this.textIds = new IdempotencyMemory<>(
@@ -72,14 +74,17 @@ final class EnqueueMemory {
                 e -> image.write(new QueueRecord.OfUnsettled(queue, e.number(), snapshotOfUnsettled(e))));
     }
 
-    /** Hashes all deduplication ids, the present ones and those to come. */
+    /** Converts the stored deduplication ids from text to hashes, and hashes all ids that are added later. */
     void hashIds() {
         isHashing = true;
         textIds.all().forEach(id -> addId(id.name, id.value, id.sinceMillis));
         textIds.clear();
     }
 
-    /** Sets how long deduplication ids live, also the present ones. A longer window brings none back. */
+    /**
+     * Sets how long deduplication ids are remembered, including those already stored. Extending the window doesn't
+     * revive ids that have expired.
+     */
     void window(long millis, long now) {
         if (millis > windowMillis) {
             prune(ids, now - windowMillis, Integer.MAX_VALUE);
@@ -136,7 +141,9 @@ final class EnqueueMemory {
                 : new QueueAnswer.IdempotencyMismatch(remember.key());
     }
 
-    /** Remembers the answer of a stored enqueue, if it asks for that. */
+    /**
+     * Remembers the answer of a stored enqueue by its nonce or idempotency key, if the enqueue asks to be remembered.
+     */
     void answered(QueueOp.Enqueue op, QueueAnswer.Enqueued answer, long now) {
         op.remember().ifPresent(remember -> {
             if (remember.isByNonce()) {
@@ -151,7 +158,7 @@ final class EnqueueMemory {
         nonces.forEach(unsettled::forget);
     }
 
-    /** Returns when the first entry's time is over. */
+    /** Returns the earliest time at which an entry expires; {@link #NEVER} if there is no entry. */
     long nextEndMillis() {
         long daily = Math.min(oldestMillis(textIds), Math.min(moveIds.oldestMillis(), oldestMillis(requests)));
         return Math.min(
@@ -163,7 +170,7 @@ final class EnqueueMemory {
         return sinceMillis == NEVER ? NEVER : sinceMillis + lifeMillis;
     }
 
-    /** Removes entries whose time is over, up to the limit of each kind. */
+    /** Removes expired entries, at most {@code limit} of each kind. */
     void prune(long now, int limit) {
         textIds.prune(now, limit);
         prune(ids, now - windowMillis, limit);
@@ -238,7 +245,7 @@ final class EnqueueMemory {
         return new QueueSnapshot.Unsettled(entry.name, entry.value, entry.sinceMillis);
     }
 
-    /** Adds all entries to the open image. */
+    /** Adds all entries to the snapshot in progress. */
     void addToImage() {
         image.add(textIds.all());
         ids.addTo(image);
@@ -247,7 +254,7 @@ final class EnqueueMemory {
         image.add(unsettled.all());
     }
 
-    /** Restores one record of an image. Call {@link #loaded} after the last one. */
+    /** Restores one record of a snapshot. Call {@link #loaded} after the last one. */
     void load(QueueRecord record) {
         if (record instanceof QueueRecord.OfDedup each) {
             load(each.dedup(), each.number());

@@ -6,17 +6,17 @@ import io.sinkron.spi.QueueOp;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The feature level that an operation on a queue needs. The cluster, its store of queues and a client's member must all
- * know that level, because an earlier release would ignore a part of the operation.
+ * The feature level that an operation on a queue needs. The cluster, the queue store and, for a client, its member must
+ * all support that level, because an earlier release would ignore part of the operation.
  *
- * @param feature the call or setting that needs the level, as users know it
+ * @param feature the name by which users know the call or setting that needs the level
  */
 @NullMarked
 public record NeededLevel(int level, String feature) {
-    /** The level of a {@code sendLatest} that is one operation of the store. */
+    /** The level at which the store supports {@code sendLatest} as a single operation. */
     public static final NeededLevel SEND_LATEST = new NeededLevel(FeatureLevel.V4, "sendLatest");
 
-    /** The level of a wait for a message that takes none. */
+    /** The level needed to watch a queue, which means waiting for a message without receiving it. */
     public static final NeededLevel WATCH = new NeededLevel(FeatureLevel.V4, "watching a queue");
 
     private static final NeededLevel ANY = new NeededLevel(FeatureLevel.V1, "a queue");

@@ -10,19 +10,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The receives that were open at an owner when it left the view. The owner may be alive, and may have answered them
- * with messages that no consumer has got. If such a reply comes late, or is repeated when the owner returns, the
- * messages go back at once, not after their visibility timeout. Forgetting a receive only costs that time. Pure.
+ * Remembers the receives that were in progress at a queue's owner when that member left the view (the set of live
+ * members). The owner may still be running, and may have answered them with messages that no consumer has received. If
+ * such a reply arrives late, or is resent when the owner rejoins, its messages are returned to the queue at once.
+ * Forgetting a receive is harmless: its messages then return after their visibility timeout. Not thread-safe.
  */
 @NullMarked
 final class OrphanedReceives {
-    /** The last ended stream to each owner. */
+    /** The orphaned receives of each former owner, all from this node's last stream of requests to that owner. */
     private final Map<NodeId, Ended> byOwner = new TreeMap<>();
 
-    /** @param queues the queue of each receive, by its sequence */
+    /** @param queues the queue of each receive, by the receive's sequence number within the stream */
     private record Ended(long stream, long target, long atNanos, Map<Long, String> queues) {}
 
-    /** Notes the receives among the calls whose owners have left, and asks owners that are back for their replies. */
+    /**
+     * Handles a new view. Records the receives among {@code orphans}, the calls whose owners have left, and asks owners
+     * that have rejoined to resend their replies.
+     */
     void viewActive(View before, View view, List<OpenCall> orphans, List<QueueEffect> out, long now) {
         byOwner.values().removeIf(ended -> ended.queues.isEmpty() || now - ended.atNanos >= InStreams.REMEMBER_NANOS);
         orphans.forEach(call -> byOwner.remove(call.owner));
@@ -36,7 +40,7 @@ final class OrphanedReceives {
         }
         byOwner.forEach((owner, ended) -> {
             if (view.has(owner, ended.target) && !before.has(owner, ended.target)) {
-                // An owner answers the cancellation of a finished request with its reply, until a new stream begins.
+                // Cancelling a finished request makes the owner resend its reply, unless a new stream has begun since.
                 List<Long> cancelled = List.copyOf(ended.queues.keySet());
                 out.add(new QueueEffect.Send(
                         owner,
@@ -46,7 +50,10 @@ final class OrphanedReceives {
         });
     }
 
-    /** Takes a reply that ends no open call. Returns its queue, if it is the first reply to an orphaned receive. */
+    /**
+     * Handles a reply that belongs to no open call. If it is the first reply to an orphaned receive, returns the queue
+     * to which its messages must be returned.
+     */
     Optional<String> replied(NodeId owner, long stream, long sequence) {
         Ended ended = byOwner.get(owner);
         return ended == null || ended.stream != stream

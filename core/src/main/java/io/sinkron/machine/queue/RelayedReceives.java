@@ -8,9 +8,10 @@ import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The latest receives of clients, at the owner of their queues. A client repeats a receive at another member only if it
- * never got the answer. So the earlier attempt stops waiting, and its messages go back at once, not after their
- * visibility timeout. Forgetting a receive only costs that time. Pure.
+ * Remembers, at a queue's owner, the latest receives that members have relayed for clients. A client repeats a receive
+ * only if it never got the answer. When a repetition arrives, the earlier attempt is therefore cancelled, and any
+ * messages that it received are returned to the queue at once. Forgetting a receive is harmless: its messages then
+ * return after their visibility timeout. Not thread-safe.
  */
 @NullMarked
 final class RelayedReceives {
@@ -19,10 +20,10 @@ final class RelayedReceives {
     private final QueueOwner owner;
     private final OwnerState state;
 
-    /** By their keys. An abandoned one stays until {@link #tick}. */
+    /** The receives in progress, by {@link Relay#key}. An abandoned receive stays until {@link #tick} removes it. */
     private final Map<Long, Work> open = new HashMap<>();
 
-    /** By their keys, the oldest first. */
+    /** The receives that have delivered messages, by {@link Relay#key}, the oldest first. */
     private final LinkedHashMap<Long, Delivered> delivered = new LinkedHashMap<>();
 
     private int receipts;
@@ -35,7 +36,7 @@ final class RelayedReceives {
         this.state = state;
     }
 
-    /** Undoes the earlier attempts of a request. Returns false if a later attempt has overtaken it. */
+    /** Registers a receive, and undoes its earlier attempts. Returns false if a later attempt has already arrived. */
     boolean begins(Work work) {
         if (work.relay.isEmpty()) {
             return true;
@@ -81,7 +82,7 @@ final class RelayedReceives {
         }
     }
 
-    /** Forgets receives that are old or too many. */
+    /** Forgets finished receives that are too old, or that exceed the limit on remembered receipts. */
     void tick(long now) {
         while (!delivered.isEmpty()) {
             Map.Entry<Long, Delivered> oldest = delivered.entrySet().iterator().next();

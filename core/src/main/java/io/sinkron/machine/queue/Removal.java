@@ -10,12 +10,14 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The steps of a drop, or of a purge that discards redriven messages. Both first look for redriven messages. The drop
- * is refused if there are any. The purge removes them page by page, and looks again. The drop or purge itself follows a
- * look that has found none.
+ * The sequence of store operations that drops a queue, or purges it with the option to discard redriven messages.
+ * <em>Redriven</em> messages are those that a redrive has reported as moved, but that still wait in this queue for
+ * their target queue.
  *
- * <p>The owner lets no other request of the queue come between two steps, so no redrive can outdate a look. Not
- * thread-safe.
+ * <p>Both requests begin with a <em>look</em>, which lists such messages. If there are any, a drop is refused, while a
+ * purge removes them a page at a time and looks again. The drop or purge itself runs after a look has found none. The
+ * queue's owner runs no other request of the queue between these steps, so no redrive can add messages after a look.
+ * Not thread-safe.
  */
 @NullMarked
 final class Removal {
@@ -32,7 +34,7 @@ final class Removal {
         this.next = look;
     }
 
-    /** Returns the steps of a request; null if it needs no look. */
+    /** Returns the steps for a drop, or for a purge that discards redriven messages; null for any other request. */
     static @Nullable Removal of(String queue, QueueRequest request) {
         if (request instanceof QueueRequest.PurgeWithRedriven) {
             return new Removal(queue, QueueOp.Redrive.MAX_STEP, new QueueOp.Purge());
@@ -42,25 +44,30 @@ final class Removal {
                 : null;
     }
 
-    /** Takes the next step. If the store fails or another owner's claim intervenes, the request looks again. */
+    /**
+     * Returns the next operation to run. Unless {@link #prepared} then gets its answer, the following step is a new
+     * look, so the request starts over if the store fails or another owner intervenes.
+     */
     QueueOp takeStep() {
         QueueOp step = next;
         next = look;
         return step;
     }
 
-    /** Whether a step comes before the drop or purge itself. */
+    /** Whether a step is a preparation, as opposed to the final drop or purge. */
     boolean isPreparedBy(QueueOp step) {
         return !step.equals(last);
     }
 
-    /** Takes the answer to a preparing step. Returns the refusal if the request must end. */
+    /**
+     * Handles the answer to a preparing step, and chooses the next step. Returns a refusal if the request must fail.
+     */
     Optional<Refusal> prepared(QueueOp step, QueueAnswer answer) {
         if (step instanceof QueueOp.ForgetMoves forget) {
             discarded += forget.ids().size();
             return Optional.empty();
         }
-        // The store shows dead letters only if no redriven message waits.
+        // The store lists dead letters only if there is no redriven message, so checking the first is enough.
         List<Move> moves = answer instanceof QueueAnswer.Moves page ? page.moves() : List.of();
         if (moves.isEmpty() || moves.get(0).isDead()) {
             next = last;
