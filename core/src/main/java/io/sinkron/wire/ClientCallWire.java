@@ -10,8 +10,8 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The binary form of a client's requests, and of the answers that it gets. The ranges of an answer's type byte: common
- * refusals 1 to 15, lock 16 to 63, queue 64 to 95, cluster 96 to 111.
+ * Encodes and decodes a client's requests and their answers. An answer's type byte is 1 to 15 for common refusals, 16
+ * to 63 for locks, 64 to 95 for queues, and 96 to 111 for the cluster.
  */
 @NullMarked
 final class ClientCallWire {

@@ -12,21 +12,25 @@ import io.sinkron.spi.QueueOp;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The streams that share a connection between a client and a member; see {@link Multiplexer}. Messages whose order
- * matters have the same stream, or the earlier one is in {@link #CONTROL}.
+ * The streams that share a connection between a client and a member; see {@link Multiplexer}. Messages keep their order
+ * only within a stream. If the order of two messages matters, they must therefore be in the same stream, or the earlier
+ * one must be in {@link #CONTROL}.
  */
 @NullMarked
 public enum ClientStream {
-    /** Signs of life, keepalives, leases, recalls and the status. No later message overtakes them. */
+    /** Greetings, pings, keepalives, cache leases and recalls, and the status. No later message overtakes them. */
     CONTROL,
 
-    /** Commands, short requests, and their answers. A cancellation follows its receive, and a loss its grant. */
+    /**
+     * Commands, short requests, and their answers. Sharing this stream keeps a cancellation behind the receive that it
+     * cancels, and the loss of a lock behind its grant.
+     */
     CALLS,
 
     /** The calls of caches, with their values, and the notices for listeners. */
     CACHES,
 
-    /** Sent and received messages, long listings and events. */
+    /** Sends to queues, delivered queue messages, long answers, and events. */
     BULK;
 
     /** Returns the stream of a message. */
@@ -64,7 +68,10 @@ public enum ClientStream {
         return request.operation().orElse(null) instanceof QueueOp.Enqueue ? BULK : CALLS;
     }
 
-    /** Short deliveries stay behind long ones, so that a consumer sees the order of the queue. */
+    /**
+     * Returns the stream of an answer. All deliveries use {@link #BULK}, even short ones, so that they can't overtake
+     * long ones and change the order of the queue.
+     */
     private static ClientStream of(Answer answer) {
         if (answer instanceof LockAnswer.SessionOpened) {
             return CONTROL;

@@ -14,12 +14,16 @@ import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The codec of the connections between clients and members. It knows no message between members, so a client can't
- * express one. The ranges of the type byte: from the client 1 to 31, from the member 32 to 63. Thread-safe.
+ * The codec of the connections between clients and members. It can't decode the messages that members send to each
+ * other, so a client can't forge one. The type byte is 1 to 31 for messages from the client, 32 to 63 for those from
+ * the member, and {@link LoanWire#FIRST} or above for those of the cache. Thread-safe.
  */
 @NullMarked
 public final class ClientWire implements MessageCodec {
-    /** The versions that this release supports. A release keeps its predecessor's, so that the two work together. */
+    /**
+     * The protocol versions that this release supports. They include those of the previous release, so that the two
+     * work together.
+     */
     public static final VersionRange VERSIONS = new VersionRange(ClientVersion.V1, ClientVersion.HIGHEST);
 
     private static final int HELLO = 1;
@@ -48,7 +52,7 @@ public final class ClientWire implements MessageCodec {
     private static final int LEAVE = 44;
     private static final int GOODBYE = 45;
 
-    /** Leaves room for sums with a sequence. */
+    /** The largest sequence number or time that is accepted. It is low enough that adding to it can't overflow. */
     private static final long MAX_SEQUENCE = 1L << 62;
 
     @Override

@@ -8,9 +8,10 @@ import io.sinkron.spi.Message;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A message that travels through a third member, because the link between its two ends is broken. Feature level 6.
+ * A message that a third member forwards, because the direct link between its sender and its receiver is broken.
+ * Requires feature level 6.
  *
- * @param incarnation the start of {@code from} that sent the message
+ * @param incarnation identifies the start of the node {@code from} that sent the message
  */
 @NullMarked
 public record Detour(NodeId from, long incarnation, NodeId to, Message message) implements Message {
@@ -23,8 +24,9 @@ public record Detour(NodeId from, long incarnation, NodeId to, Message message) 
     }
 
     /**
-     * Whether a message may take a detour: those of queues and caches do, and those that hand them over at a stop.
-     * Votes, entries, leases and keepalives don't, so a detour never extends a lease or a leadership.
+     * Whether a message may take a detour. Messages of queues and caches may, and so may those with which a stopping
+     * member hands over its queues and keys. Votes, log entries, leases and keepalives may not, so a detour never
+     * extends a lease or a leadership.
      */
     public static boolean carries(Message message) {
         return message instanceof CacheMessage

@@ -11,7 +11,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.NullMarked;
 
-/** The binary form of the commands, answers and records of jobs, after their type. Feature level 6. */
+/**
+ * Encodes and decodes the commands, answers and snapshot records of scheduled jobs, which exist from feature level 6
+ * on. The caller handles the type byte that precedes each of them.
+ */
 @NullMarked
 final class JobWire {
     private JobWire() {}

@@ -11,17 +11,19 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shares one end of an ordered connection among the {@link ClientStream}s, so that control goes before bulk.
+ * Multiplexes the {@link ClientStream}s over one ordered connection, so that large messages don't delay control
+ * messages. Each end of the connection has one instance.
  *
- * <p>Messages leave in their order while the {@link SendWindow} has room. Otherwise control messages leave at once, and
- * the other streams get equal shares of the link. Long messages travel in pieces. The other end joins them, and
- * acknowledges what it has read. In {@link ClientVersion#V1} all messages leave whole and in order.
+ * <p>While the {@link SendWindow} has room, messages are sent in the order in which they were added. When it is full,
+ * control messages are still sent at once, and the other streams get equal shares of the link. Long messages are split
+ * into <em>pieces</em>. The other end reassembles them, and acknowledges the bytes that it has read. In
+ * {@link ClientVersion#V1}, all messages are sent whole and in order.
  *
- * <p>TCP and the simulator turn the same {@link Frames} into their own. Pure; not thread-safe.
+ * <p>This class does no I/O: the TCP transport and the simulator each implement {@link Frames}. Not thread-safe.
  */
 @NullMarked
 public final class Multiplexer {
-    /** The bytes that a frame counts for, beside those of its message. */
+    /** The overhead that is counted for each frame, in addition to the bytes of its message or piece. */
     public static final int FRAME_BYTES = 10;
 
     /** The heap that a waiting message or piece takes beside its bytes. */
@@ -47,7 +49,10 @@ public final class Multiplexer {
     private long readyBytes;
     private int waiting;
 
-    /** The {@link Stream#served} of the stream that had the last turn. */
+    /**
+     * The {@link Stream#served} of the stream that sent last. A stream that was idle is advanced to this value, so that
+     * it can't save up a share of the link.
+     */
     private long served;
 
     private long heldBytes;
@@ -55,7 +60,7 @@ public final class Multiplexer {
     private long acknowledged;
     private boolean isFinishing;
 
-    /** Takes the frames that leave. */
+    /** The connection to which the multiplexer writes its outgoing frames. */
     public interface Frames {
         /** Sends a whole message. */
         void message(byte[] message);
@@ -72,10 +77,10 @@ public final class Multiplexer {
         final List<ByteBuffer> arrived = new ArrayList<>(0);
         ArrayDeque<byte[]> queue = new ArrayDeque<>(1);
 
-        /** The bytes of the first message that have left. */
+        /** How many bytes of the first queued message have been sent. */
         int offset;
 
-        /** Grows with the bytes that have left. The stream with the least has the next turn. */
+        /** A counter that grows with the bytes that this stream sends. The stream with the lowest value sends next. */
         long served;
 
         int arrivedBytes;
@@ -96,7 +101,7 @@ public final class Multiplexer {
         this.maxMessageBytes = maxMessageBytes;
     }
 
-    /** Returns the heap of the messages that wait to leave, and of those that have arrived in part. */
+    /** Returns the heap used by messages that wait to be sent, and by messages that have only partly arrived. */
     public long heldBytes() {
         return heldBytes;
     }
@@ -126,7 +131,7 @@ public final class Multiplexer {
         isFinishing = true;
     }
 
-    /** Sends the next frame; returns false if none may leave. */
+    /** Sends the next frame. Returns false if there is nothing to send, or the window is full. */
     public boolean next(Frames out, long now) {
         if (isShared && received - acknowledged >= ACKNOWLEDGE_BYTES) {
             acknowledged = received;
@@ -146,12 +151,18 @@ public final class Multiplexer {
         return true;
     }
 
-    /** A deque never shrinks, so the one of a burst is not kept. */
+    /**
+     * Replaces an empty deque with a new one, because an {@link ArrayDeque} never frees the capacity that a burst
+     * needed.
+     */
     private static ArrayDeque<byte[]> shrunk(ArrayDeque<byte[]> queue) {
         return queue.isEmpty() ? new ArrayDeque<>(1) : queue;
     }
 
-    /** At the end the streams go one after the other, so that a goodbye is the last message. */
+    /**
+     * Returns the waiting stream that has been served least. After {@link #finish}, the streams are instead emptied in
+     * order, so that a goodbye, which is in the bulk stream, is sent last.
+     */
     private Stream nextStream() {
         @Nullable Stream next = null;
         for (Stream stream : streams) {
@@ -195,7 +206,10 @@ public final class Multiplexer {
         received += FRAME_BYTES + length;
     }
 
-    /** Takes a piece, whose bytes must not change any more; returns its message if that is complete. */
+    /**
+     * Handles a received piece, and returns the whole message if this was its last piece. The buffer is kept, so the
+     * caller must not modify it afterwards.
+     */
     public Optional<ByteBuffer> piece(byte tag, ByteBuffer bytes) throws MalformedMessageException {
         int number = tag & ~LAST;
         if (!isShared || number < 1 || number > streams.size()) {
@@ -221,8 +235,9 @@ public final class Multiplexer {
     }
 
     /**
-     * Takes an acknowledgement. Returns whether it is a sign of life: the link was busy, so an answer may be late.
-     * Other acknowledgements say nothing, because a transport sends them while its node hangs.
+     * Handles an acknowledgement. Returns whether it counts as a sign of life from the other node, which it does only
+     * if the link was busy, since that may delay the node's answers. Other acknowledgements prove nothing, because a
+     * transport sends them even while its node hangs.
      */
     public boolean acknowledged(long total, long theirNanos, long now) throws MalformedMessageException {
         boolean wasBusy = window.inFlight() >= SendWindow.MIN_BYTES;

@@ -5,13 +5,14 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Bounds the bytes that one end of a connection has sent and the other has not acknowledged. Sockets and proxies buffer
- * megabytes, and no message can overtake those. So the window follows the link: it has what the link delivers in one and
- * a half round trips and {@link #DELAY_NANOS}. The idea is that of LEDBAT (RFC 6817). Pure.
+ * Limits the bytes that one end of a connection has sent and the other has not yet acknowledged. Sockets and proxies
+ * can buffer megabytes, and an urgent message can't overtake buffered data. The window therefore adapts to the link:
+ * its size is what the link delivers in one and a half round trips plus {@link #DELAY_NANOS}. The idea is that of
+ * LEDBAT (RFC 6817). Not thread-safe.
  */
 @NullMarked
 final class SendWindow {
-    /** A link of 1 Mbit/s carries this in 130 ms. */
+    /** The smallest window. A link of 1 Mbit/s carries this much in 130 ms. */
     static final int MIN_BYTES = 16 << 10;
 
     private static final int FIRST_BYTES = 2 * MIN_BYTES;
@@ -20,13 +21,22 @@ final class SendWindow {
     /** How long bytes may wait in the buffers of the network. */
     private static final long DELAY_NANOS = Duration.ofMillis(100).toNanos();
 
-    /** The longest round trip that is accepted because the other direction is full, too. */
+    /**
+     * The limit up to which the allowed round trip is extended when acknowledgements queue behind traffic in the other
+     * direction.
+     */
     private static final long MAX_SHARED_NANOS = 4 * DELAY_NANOS;
 
-    /** After this pause the link is measured anew. */
+    /**
+     * After the connection has been idle this long, a grown window returns to its initial size, because the link may
+     * have changed.
+     */
     private static final long IDLE_NANOS = Duration.ofSeconds(1).toNanos();
 
-    /** The most that counts as a longer route. */
+    /**
+     * If round trips are too slow even with the smallest window, the route is assumed to have become longer, and the
+     * estimate of the round trip is raised, but not above this value.
+     */
     private static final long MAX_DETOUR_NANOS = Duration.ofMillis(200).toNanos();
 
     private final ArrayDeque<Burst> bursts = new ArrayDeque<>(1);
@@ -35,7 +45,10 @@ final class SendWindow {
     private long bytes = FIRST_BYTES;
     private long roundTripNanos = Long.MAX_VALUE;
 
-    /** The least time that an acknowledgement takes, plus the difference between the two clocks. */
+    /**
+     * The estimated one-way time of an acknowledgement that doesn't queue, plus the offset between the two ends'
+     * clocks.
+     */
     private long returnNanos;
 
     private long activeNanos;
@@ -80,10 +93,12 @@ final class SendWindow {
     }
 
     /**
-     * Takes the number of bytes that have arrived so far; returns false if it is impossible.
+     * Handles an acknowledgement, and adjusts the window. Returns false if {@code total} is invalid, because it has not
+     * grown or exceeds the bytes sent.
      *
-     * @param theirNanos the other end's clock at that time
-     * @param isLimiting whether messages wait for room
+     * @param total the number of bytes that the other end has received so far
+     * @param theirNanos the other end's clock when it sent the acknowledgement
+     * @param isLimiting whether messages are waiting for room in the window
      */
     boolean acknowledged(long total, long theirNanos, boolean isLimiting, long now) {
         if (total <= acknowledged || total > sent) {
@@ -104,7 +119,8 @@ final class SendWindow {
         } else if (tookNanos > allowedNanos) {
             bytes = Math.max(MIN_BYTES, Math.min(bytes, fitting));
         } else if (isLimiting) {
-            // At most twice as much in each round trip: a shaper lets a first burst pass at any speed.
+            // The window at most doubles in each round trip, because a traffic shaper lets an initial burst through at
+            // full speed, which makes the link seem faster than it is.
             bytes = Math.max(bytes, Math.min(MAX_BYTES, Math.min(fitting, bytes + total - acknowledged)));
         }
         acknowledged = total;
@@ -113,8 +129,9 @@ final class SendWindow {
     }
 
     /**
-     * Returns how long an acknowledgement has waited behind the other direction's bytes, which is no reason to send
-     * less. The clocks may drift, so the result is kept within the delay of the whole round trip.
+     * Estimates how long an acknowledgement has queued behind traffic in the other direction, because that delay is no
+     * reason to shrink this end's window. The clocks may drift, so the estimate is capped at the extra delay of the
+     * whole round trip.
      */
     private long waitedNanos(long backNanos, long tookNanos) {
         long waited =

@@ -24,7 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
-/** The binary form of what a member tells its clients of the cluster: its status, and events. */
+/** Encodes and decodes the cluster status and the events that a member sends to its clients. */
 @NullMarked
 final class StatusWire {
     private static final int LOCK_CHANGED = 1;
@@ -98,7 +98,10 @@ final class StatusWire {
         }
     }
 
-    /** Skips the settings of a later release. Unlike a member, a client applies nothing by them. */
+    /**
+     * Reads the cluster's settings, and skips those that only a later release knows. That is safe because a client,
+     * unlike a member, applies no commands that depend on them.
+     */
     private static Settings readSettings(WireReader in) throws MalformedMessageException {
         Map<Setting, Long> values = new EnumMap<>(Setting.class);
         for (int count = in.count(2); count > 0; count--) {
