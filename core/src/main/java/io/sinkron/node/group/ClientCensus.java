@@ -12,9 +12,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Knows how many clients each member serves, for displays only. A member tells the others when its number has changed,
- * and repeats a number above zero. A number that isn't repeated is forgotten. So a cluster without clients sends
- * nothing, and no member of feature level 1 gets a message that it doesn't know. Pure.
+ * Tracks how many clients each member serves, for status displays only. A member sends its count to the others when the
+ * count changes, and repeats it periodically while it is above zero. A count that isn't repeated expires. A cluster
+ * without clients therefore sends nothing, so a member of feature level 1, which supports no clients, never gets a
+ * message that it can't decode. Uses no threads, clocks or I/O.
  */
 @NullMarked
 public final class ClientCensus {
@@ -34,13 +35,16 @@ public final class ClientCensus {
         this.outputs = outputs;
     }
 
-    /** Takes the number of a member's clients. */
+    /** Records the number of clients that a member has reported. */
     public void reported(NodeId member, int clients, long now) {
         reports.put(member, new Report(clients, now));
         count();
     }
 
-    /** Reports this member's number if that is due. It needs no timer, as the lease causes several ticks a second. */
+    /**
+     * Expires old counts, and sends this member's count if that is due. This class needs no timer of its own, because
+     * lease renewals already cause several calls of this method a second.
+     */
     public void tick(int clients, View view, long now) {
         if (reports.values().removeIf(report -> now - report.atNanos >= FORGET_NANOS)) {
             count();
@@ -69,7 +73,7 @@ public final class ClientCensus {
         counts = Collections.unmodifiableMap(next);
     }
 
-    /** Returns the numbers above zero, in order of the members' names. */
+    /** Returns the client count of each member that has clients, ordered by member name. */
     public Map<NodeId, Integer> counts() {
         return counts;
     }

@@ -4,21 +4,27 @@ import io.sinkron.node.state.ReplicatedState;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Tells the leader when to propose that main memory forgets deleted keys, or all keys once main memory has moved.
+ * Decides when the leader proposes a command that purges dead keys from the cache's replicated store (<em>main
+ * memory</em>). A key is dead if it was deleted or has expired, or if it was left behind when main memory moved to an
+ * external store.
  *
- * <p>A node may still hold an older value of a deleted key, and store it when the key's home is silent or its
- * writer is lost. If the key were forgotten by then, the old value would look new. So nothing is forgotten in the
- * first minute of a confirmed leadership. After an outage of the whole group, all members settle in that time, or a
- * view excludes them and their writes are refused. Pure.
+ * <p>A node may still hold an older value of a deleted key, and write it to main memory when another member fails. If
+ * the record of the deletion had been purged by then, the old value would be accepted as new. A leader therefore purges
+ * no deleted key during its first minute with a confirmed majority. After an outage of the whole cluster, that is long
+ * enough for every member either to write its values or to be excluded, after which its writes are refused. Uses no
+ * threads, clocks or I/O.
  */
 @NullMarked
 public final class DeadKeys {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    /** How long a new leader waits before it forgets keys. */
+    /** How long a new leader waits before it purges deleted keys. */
     public static final long REST_MILLIS = 60_000;
 
-    /** How long the first deleted key waits for others, and how long a command may take before it is repeated. */
+    /**
+     * How long a purge is delayed so that it covers more keys, and how long the leader waits before it repeats a purge
+     * command that has had no effect.
+     */
     private static final long PAUSE_MILLIS = 1_000;
 
     /** The longest interval until a distant deadline is checked again. */
@@ -41,7 +47,9 @@ public final class DeadKeys {
         isSure = sure;
     }
 
-    /** Whether to propose a command now. The command then counts as proposed. */
+    /**
+     * Returns whether a purge command is due. If so, the caller must propose it, because it is recorded as proposed.
+     */
     public boolean areDue(ReplicatedState state, long clusterMillis, long now) {
         if (now - deadline(state, clusterMillis, now, now + 1) < 0) {
             return false;
@@ -57,7 +65,8 @@ public final class DeadKeys {
     }
 
     /**
-     * Returns when {@link #areDue} is next needed; {@code far} if no key will be forgotten or another node leads.
+     * Returns when {@link #areDue} must next be called, or {@code far} if there is nothing to purge or this node is not
+     * a confirmed leader.
      */
     public long deadline(ReplicatedState state, long clusterMillis, long now, long far) {
         if (!isSure) {
@@ -69,8 +78,8 @@ public final class DeadKeys {
     }
 
     /**
-     * Values left behind in a memory that has moved to an external store are removed at once, because no node reads
-     * them.
+     * Returns when to purge the values that were left behind by a move to an external store. They need no waiting
+     * period, because no node reads them.
      */
     private long unusedDeadline(int size, long now, long far) {
         if (size == 0) {

@@ -14,9 +14,11 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when this node gives up a leader whose connections have closed. A killed process and a proxy that reloads
- * close them alike, so the leader has a third of the election timeout to be heard again. Meanwhile this node asks it
- * for a lease again and again, which a live leader answers as soon as it has new connections. Pure.
+ * Decides when this follower starts an election before the election timeout, because its connections to the leader have
+ * closed. Closed connections don't prove that the leader has died: a proxy that reloads closes them too. The leader
+ * therefore gets a grace period of a third of the election timeout to be heard again. During that time, this node
+ * repeatedly requests a lease, which a live leader answers as soon as it has reconnected. Uses no threads, clocks or
+ * I/O.
  */
 @NullMarked
 public final class EarlyElections {
@@ -28,7 +30,10 @@ public final class EarlyElections {
     private final LeaseHolder lease;
     private final RaftOptions options;
 
-    /** The latest start of each node that has allowed early elections as the leader. Never iterated. */
+    /**
+     * For each leader that has allowed early elections, the incarnation (the number of its process start) that did so.
+     * Never iterated.
+     */
     private final Map<NodeId, Long> allowing = new HashMap<>();
 
     private @Nullable NodeId suspect;
@@ -42,19 +47,26 @@ public final class EarlyElections {
         this.options = options;
     }
 
-    /** Whether this node may be replaced early as the leader. Reads by lease rely on the voters' promises. */
+    /**
+     * Whether followers may replace this node by an early election while it is the leader. That is unsafe with lease
+     * reads, which rely on the voters' promise not to elect another leader before the election timeout.
+     */
     boolean isReplaceable() {
         return options.earlyElections() && !options.leaseReads();
     }
 
-    /** Notes that this start of a leader may be replaced early. */
+    /** Records that this incarnation of a leader allows its followers to replace it by an early election. */
     void allowedBy(NodeId leader, long incarnation) {
         allowing.put(leader, incarnation);
     }
 
-    /** Notes that all connections from this start of a peer have closed. */
+    /**
+     * Called when all connections from a peer have closed. Starts the grace period if the peer is the leader and allows
+     * early elections.
+     */
     public void closed(NodeId peer, long incarnation, ReplicatedState state, long now) {
-        // A leader of level 1 doesn't wait for withdrawn promises.
+        // An early election breaks this voter's promise to wait for the election timeout. Only leaders of feature level
+        // 2 and above allow for that.
         boolean isAllowed = options.earlyElections()
                 && state.level() >= FeatureLevel.V2
                 && Long.valueOf(incarnation).equals(allowing.get(peer));
@@ -66,7 +78,10 @@ public final class EarlyElections {
         }
     }
 
-    /** Notes a message. It came on a connection that is newer than those that have closed, so its sender lives. */
+    /**
+     * Called for each message from a peer. A message from the suspected leader cancels the early election: it arrived
+     * on a new connection, so the leader is alive.
+     */
     public void heard(NodeId peer) {
         if (peer.equals(suspect)) {
             suspect = null;
@@ -74,7 +89,8 @@ public final class EarlyElections {
     }
 
     /**
-     * Asks the leader again, or gives it up.
+     * Requests a lease from the suspected leader again or, once the grace period is over, lets Raft start the early
+     * election.
      *
      * @param heardUntil a time up to which all received messages have been processed
      */

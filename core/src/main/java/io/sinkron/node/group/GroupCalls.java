@@ -22,18 +22,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The calls of this node's clients that change the group or transfer leadership. Each is sent to the leader, and sent
- * again after a change of leader or when no answer comes, until the wanted state is reached. Repeating a request is
- * harmless: a change that is already in force leaves nothing to do.
+ * Carries out the calls made at this node that change the cluster's members (the Raft <em>group</em>) or transfer the
+ * leadership. Each call is sent to the leader as a request, and is resent after a change of leader or when no answer
+ * comes, until the requested state is reached. Resending is harmless, because a change that is already in force does
+ * nothing.
  *
- * <p>A change of members ends when the leader has accepted it and this node's committed configuration contains it. A
- * transfer ends when this node knows the new leader. A call is refused when the leader refuses it and no earlier
- * request can have had an effect. At its deadline it ends as unavailable if no request can have had an effect, else as
- * unknown. Pure.
+ * <p>A membership change succeeds when the leader has accepted it and this node's committed configuration contains it.
+ * A transfer succeeds when this node learns of the new leader. A call is refused if the leader refuses it and none of
+ * its earlier requests can have had an effect. At its deadline, a call fails as unavailable if none of its requests can
+ * have had an effect, and otherwise with an unknown outcome. Uses no threads, clocks or I/O.
  */
 @NullMarked
 public final class GroupCalls {
-    /** The most open calls; only administrators make them. */
+    /** The maximum number of open calls. It is small because only administrators make these calls. */
     static final int MAX_OPEN = 64;
 
     private static final long AGAIN_AFTER_NO_NANOS = Duration.ofMillis(100).toNanos();
@@ -48,8 +49,8 @@ public final class GroupCalls {
     private long nextAttempt;
 
     /**
-     * @param firstAttempt a random number for this start of the node, so that late answers to an earlier start are not
-     *     taken for answers to this one
+     * @param firstAttempt the number of the first request. It is chosen at random each time the node starts, so that
+     *     late answers to requests from before a restart are not mistaken for answers to new ones
      */
     public GroupCalls(NodeId self, Raft raft, Outputs outputs, long firstAttempt) {
         this.nextAttempt = firstAttempt;
@@ -58,7 +59,7 @@ public final class GroupCalls {
         this.outputs = outputs;
     }
 
-    /** Takes a client's request to change the group. */
+    /** Starts a call that changes the cluster's members. */
     public void call(Call.Reconfigure call, long now) {
         if (call.change().isEmpty()) {
             outputs.complete(
@@ -70,7 +71,7 @@ public final class GroupCalls {
         }
     }
 
-    /** Takes a client's request to transfer leadership. */
+    /** Starts a call that transfers the leadership. */
     public void call(Call.TransferLeadership call, long now) {
         begin(new Open(call, Optional.empty(), call.to()), now);
     }
@@ -107,7 +108,7 @@ public final class GroupCalls {
         outputs.send(leader, ask);
     }
 
-    /** Takes the leader's decision. */
+    /** Processes the leader's answer to one request: ends the call, or schedules its next request. */
     public void decided(Decision decision, long now) {
         Open call = attempts.remove(decision.attempt());
         if (call == null) {
@@ -126,7 +127,8 @@ public final class GroupCalls {
             }
             case OTHER_CHANGE, NO_SUCH_MEMBER, BAD_REQUEST -> {
                 if (call.mayHaveEffect()) {
-                    // An earlier request of this call may be the change in progress, or may have removed the node.
+                    // The refusal may be caused by an earlier request of this same call, which is still in progress or
+                    // has already removed the node. So treat the call as accepted.
                     taken(call, decision, AGAIN_AFTER_SILENCE_NANOS, now);
                 } else {
                     end(call, refusal(call, decision));
@@ -143,7 +145,8 @@ public final class GroupCalls {
     }
 
     /**
-     * Ends calls whose result this node can't observe: the wanted node leads already, or this node has left the group.
+     * Completes a call that the leader reports as done, in the two cases that {@link #settle} would never detect: the
+     * requested node was already the leader, or this node was removed and so receives no further commits.
      */
     private void endUnobservable(Open call, Decision decision) {
         if (call.change.isEmpty()) {
@@ -164,7 +167,7 @@ public final class GroupCalls {
         };
     }
 
-    /** Ends calls whose result has come true. Call it whenever Raft has advanced. */
+    /** Completes the calls whose requested change has taken effect. Call this whenever Raft's state has changed. */
     void settle() {
         for (Open call : open.all()) {
             if (call.change.isPresent()) {
@@ -231,7 +234,10 @@ public final class GroupCalls {
         return new Refusal.Unavailable(call.detail.isEmpty() ? "no leader" : call.detail, 500);
     }
 
-    /** Names the future voters that have not caught up. */
+    /**
+     * Returns a sentence for the timeout message that names the new voters that have not caught up yet, or an empty
+     * string if there are none.
+     */
     private String missing() {
         Configuration group = raft.configuration();
         TreeMap<NodeId, String> missing = new TreeMap<>();

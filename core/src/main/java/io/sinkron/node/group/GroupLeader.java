@@ -21,22 +21,24 @@ import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Decides, as the leader, on requests to change the group or to transfer leadership.
+ * The leader's side of {@link GroupCalls}: decides on requests to change the cluster's members (the Raft
+ * <em>group</em>) or to transfer the leadership.
  *
- * <p>A request may be late, duplicated, or meant for another leader, and must not undo a later decision. So it
- * counts only in the term that it names, and only if it is newer than every earlier request from the same start of
- * the sender.
+ * <p>A request may be late, duplicated, or meant for another leader, and must not undo a later decision. It is
+ * therefore accepted only in the term that it names, and only if it is newer than every earlier request that the sender
+ * has made since it started.
  *
- * <p>A node to be removed leaves the view first, while it still follows the log. Its queues and cache lines move to
- * other nodes as in any change of the view; then it leaves the group. A leader that is to be removed or demoted
- * first transfers leadership to a voter that stays; two that leave would hand it to each other forever. Pure.
+ * <p>A member that is to be removed is first <em>drained</em>: while it still follows the log, it is taken out of the
+ * view (the list of serving members), so that its queues and cache keys move to other members. Only then does it leave
+ * the group. A leader that is to be removed or demoted first transfers the leadership to a voter that stays, because
+ * two departing voters could otherwise pass it back and forth forever. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class GroupLeader {
-    /** How long a drain lasts without a repeated request; long enough for several retries. */
+    /** How long a member keeps being drained after the last request to remove it; long enough for several retries. */
     private static final long DRAIN_NANOS = Duration.ofSeconds(3).toNanos();
 
-    /** How long a leader that is to be removed waits to hear which other voters leave. */
+    /** How long a departing leader waits for requests that remove other voters, before it chooses its successor. */
     private static final long GATHER_NANOS = Duration.ofMillis(50).toNanos();
 
     private final NodeId self;
@@ -44,7 +46,7 @@ final class GroupLeader {
     private final LeaderDuties duties;
     private final TreeMap<NodeId, LatestRequest> asked = new TreeMap<>();
 
-    /** The voters that a request has wanted to remove or demote in this term, and since when. */
+    /** The voters whose removal or demotion was requested in this term, with the times of the requests. */
     private final TreeMap<NodeId, Leaving> leaving = new TreeMap<>();
 
     private long askedInTerm;
@@ -127,7 +129,9 @@ final class GroupLeader {
         }
     }
 
-    /** Whether this leader knows of no plan to remove, demote or stop a voter. */
+    /**
+     * Whether a voter is expected to remain: as far as this leader knows, it is not being removed, demoted or stopped.
+     */
     boolean stays(NodeId voter, long now) {
         boolean isLeaving = leaving.containsKey(voter) && now - leaving.get(voter).untilNanos < 0;
         return !isLeaving && !duties.isStopping(voter).orElse(false);
@@ -165,7 +169,7 @@ final class GroupLeader {
                 && change.removed().stream().noneMatch(id -> voters.contains(id) || isLearner(group, id));
     }
 
-    /** Whether the change would leave no voter, so that Raft refuses it. Then no node is drained for it. */
+    /** Whether the change would leave no voter. Raft refuses such a change, so no member should be drained for it. */
     private static boolean leavesNoVoter(Configuration group, MembershipChange change) {
         return change.voters().isEmpty()
                 && wantedVoters(group).stream().map(Server::id).allMatch(id -> takesVote(change, id));
@@ -176,15 +180,18 @@ final class GroupLeader {
     }
 
     /**
-     * Whether the change only removes nodes that have not caught up yet. It is allowed during another change;
-     * otherwise a node that never comes would block all changes forever.
+     * Whether the change only removes non-voters, such as new members that have not caught up yet. This is allowed
+     * while another change is in progress, because a new member that never starts would otherwise block all changes
+     * forever.
      */
     private static boolean abandonsChange(Configuration group, MembershipChange change) {
         return onlyRemoves(change)
                 && change.removed().stream().allMatch(id -> group.contains(id) && !group.isVoter(id));
     }
 
-    /** Whether a node to be removed is still in the view, and others are there to take over. */
+    /**
+     * Whether a member to be removed is still in the view, and the view has other members that can take over its work.
+     */
     private static boolean mustDrain(MembershipChange change, View current, View active) {
         boolean isThere = false;
         for (View view : new View[] {current, active}) {
@@ -205,9 +212,8 @@ final class GroupLeader {
         }
         if (outcome instanceof Reconfigured.Refused refused) {
             return switch (refused.reason()) {
-                // A settled configuration that is not committed yet, for example a member's new address, takes
-                // only
-                // milliseconds.
+                // If the configuration is settled and only waits to be committed, as after a change of address, the
+                // obstacle lasts only milliseconds. So ask for a retry instead of refusing.
                 case IN_PROGRESS ->
                     raft.configuration().isSettled()
                             ? notNow(attempt, refused.detail())
@@ -274,9 +280,9 @@ final class GroupLeader {
         return new Decision(attempt, verdict, raft.commitIndex(), detail);
     }
 
-    /** The first request that a voter leaves, and the end of the last one's validity. */
+    /** When a voter's removal or demotion was first requested, and when the latest such request expires. */
     private record Leaving(long sinceNanos, long untilNanos) {}
 
-    /** The newest request of a node. */
+    /** Identifies the newest request from a node, so that older and duplicated ones can be ignored. */
     private record LatestRequest(long incarnation, long attempt) {}
 }

@@ -15,27 +15,28 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The keepalives of this node's clients. They are not replicated. Each is sent to the leader and repeated until its
- * deadline; only a leader that a majority confirms answers it. Pure.
+ * Tracks the calls at this node that renew a session (keepalives). A keepalive is not written to the log. It is sent to
+ * the leader, and resent until it is answered or its deadline passes. A leader answers only while a majority confirms
+ * its leadership. Uses no threads, clocks or I/O.
  */
 @NullMarked
 public final class KeepAlives {
     private static final long RETRY_NANOS = 200_000_000;
     private final LeaderRequests<Long> open = new LeaderRequests<>();
-    /** By the numbers of their requests. Never iterated. */
+    /** The open calls, by request number. Never iterated. */
     private final Map<Long, Call.KeepAlive> calls = new HashMap<>();
 
     private long nextRequest;
 
     /**
-     * @param firstRequest the number of the first request, random for this start of the node. A late answer to an
-     *     earlier start confirms an older keepalive and must not be taken for an answer to a new one.
+     * @param firstRequest the number of the first request. It is chosen at random each time the node starts, so that a
+     *     late answer to a keepalive from before a restart is not mistaken for the answer to a new one.
      */
     public KeepAlives(long firstRequest) {
         this.nextRequest = firstRequest;
     }
 
-    /** Returns the request to send now. */
+    /** Registers a keepalive call, and returns the request that the caller must send to the leader. */
     public LockMessage.KeepAlive ask(Call.KeepAlive call, long now) {
         long request = nextRequest++;
         calls.put(request, call);
@@ -49,7 +50,10 @@ public final class KeepAlives {
                 request, Objects.requireNonNull(calls.get(request)).session());
     }
 
-    /** Takes the leader's answer. Returns how the call ends, if it is still open. */
+    /**
+     * Processes the leader's answer to a request. Returns the result of its call, or empty if the call has already
+     * ended.
+     */
     public Optional<Ended> answered(long request, long ttlMillis) {
         if (!open.close(request)) {
             return Optional.empty();
@@ -75,12 +79,12 @@ public final class KeepAlives {
         return new Due(ended, again);
     }
 
-    /** When {@link #due} has something. */
+    /** Returns when {@link #due} must next be called, or {@code far} if that is earlier. */
     public long deadline(long far) {
         return open.deadline(far);
     }
 
-    /** A call that has its answer. */
+    /** The id of a finished call, and the answer to complete it with. */
     record Ended(long call, Answer answer) {}
 
     /** The result of {@link KeepAlives#due}. */

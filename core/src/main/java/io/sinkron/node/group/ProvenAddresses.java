@@ -10,12 +10,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The addresses at which members have answered and which differ from those in the log. Every node collects them,
- * because any node may lead later. The leader writes them into the log, so that joining and returning nodes find
- * members that have moved.
+ * Collects the addresses at which members have actually answered, where these differ from the addresses in the log. The
+ * leader writes them to the log, so that joining and returning nodes can find members that have moved. Every node
+ * collects them, because any node may become the leader.
  *
- * <p>A new address in the log is more recent than the collected ones. It wins until a connection proves another
- * address. Pure.
+ * <p>When the log changes a member's address, the collected address is discarded as older. The log's address then
+ * applies until the member answers at another one. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class ProvenAddresses {
@@ -28,7 +28,7 @@ final class ProvenAddresses {
         }
     }
 
-    /** Forgets addresses that a new configuration has replaced. */
+    /** Discards the collected address of each member whose address differs between the two configurations. */
     void changed(Configuration before, Configuration now) {
         Map<NodeId, String> old = before.memberAddresses();
         now.memberAddresses().forEach((node, address) -> {

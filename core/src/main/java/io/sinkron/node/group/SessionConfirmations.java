@@ -28,47 +28,64 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries the silence of sessions from one leader to the next ({@link UnconfirmedSessions}), so that a dead session ends
- * however often the leader changes. A living session doesn't wait for the log:
+ * Ensures that a dead session expires however often the leader changes. A new leader normally restarts every session's
+ * time to live, so frequent elections could keep a dead session open forever. To prevent that, the log <em>marks</em>
+ * sessions that send no keepalives, and records the time that they have left ({@link UnconfirmedSessions}). Keepalives
+ * of unmarked sessions don't have to wait for the log:
  *
  * <ol>
- * <li>A new leader answers the first keepalive of a session at once, and reports it to the log afterwards.
- * <li>When no leader has heard a session for half of its time to live, the leader marks the silent sessions, once in
- *     its term. {@link AgeSessions} marks all, and the commands right behind it exempt the others.
- * <li>A marked session doesn't get its time again from the next leader. So its keepalive waits until the log has
- *     removed the mark.
+ * <li>A new leader answers a session's first keepalive immediately, and <em>reports</em> it to the log afterwards, in a
+ *     {@link ConfirmSessions} command.
+ * <li>When no leader has heard from a session for half of its time to live, the leader marks the silent sessions, at
+ *     most once per term. {@link AgeSessions} marks all sessions, and the commands right after it <em>exempt</em> those
+ *     that aren't silent, which removes their marks again.
+ * <li>The next leader doesn't restart the time to live of a marked session. A keepalive of a marked session is
+ *     therefore answered only after a report has removed the mark.
  * </ol>
  *
- * <p>Each node measures the time since it applied the last {@code AgeSessions} by its own monotonic clock. That is at
- * most the time since the command was committed, so no session ends early, whatever the wall clocks show. Pure.
+ * <p>Each node measures the time since it applied the last {@code AgeSessions} with its own monotonic clock. That is at
+ * most the time since the command was committed, so no session expires early, whatever the wall clocks show. Uses no
+ * threads, clocks or I/O.
  */
 @NullMarked
 final class SessionConfirmations {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    /** How long a report waits for others, so that they share a command. */
+    /** The minimum interval between reports of keepalives, so that several sessions share one command. */
     private static final long GATHER_NANOS = 20 * NANOS_PER_MILLI;
 
-    /** After this time a command that is not applied is proposed again. */
+    /** How long the leader waits for a command to be applied before it proposes the command again. */
     private static final long REPEAT_NANOS = 1_000 * NANOS_PER_MILLI;
 
-    /** The characters of ids after which a command is full: about a hundred sessions. */
+    /** The total length of session ids at which a command is full: about a hundred sessions. */
     private static final int BATCH_CHARS = 4_096;
 
-    /** A character has three bytes at most, and a command has a head. */
+    /**
+     * Converts the size limit of a command to characters. It is generous, because a character takes up to three bytes
+     * and the command also has a header.
+     */
     private static final int COMMAND_BYTES_PER_CHAR = 8;
 
     private final int batchChars;
 
-    /** The sessions that this leader has heard, with the time from which each may be reported again. Never iterated. */
+    /**
+     * The sessions from which this leader has received a keepalive, each with the earliest time at which it may be
+     * reported again. Never iterated.
+     */
     private final Map<String, Long> heard = new HashMap<>();
 
     private final Set<String> unreported = new LinkedHashSet<>();
 
-    /** The latest keepalive of each session that waits for the log, oldest first. */
+    /**
+     * For each session whose answer must wait for the log, its latest keepalive. The longest-waiting session comes
+     * first.
+     */
     private final Map<String, Held> held = new LinkedHashMap<>();
 
-    /** When each session becomes a reason for marking, unless it is heard before. Empty once this leader has marked. */
+    /**
+     * The time at which each session will have been silent for too long, unless a keepalive arrives first. The first
+     * such session makes the leader propose {@link AgeSessions}, and the queue is then cleared.
+     */
     private final PriorityQueue<Suspect> suspects = new PriorityQueue<>();
 
     private UnconfirmedSessions table = new UnconfirmedSessions();
@@ -78,7 +95,7 @@ final class SessionConfirmations {
     private long aloneNanos;
     private long reportNanos;
 
-    /** The command that this leader has proposed and not applied yet. */
+    /** The {@link AgeSessions} that this leader has proposed and not yet applied; null if there is none. */
     private @Nullable AgeSessions aging;
 
     private long repeatNanos;
@@ -103,7 +120,10 @@ final class SessionConfirmations {
         batchChars = Math.min(BATCH_CHARS, maxCommandBytes / COMMAND_BYTES_PER_CHAR);
     }
 
-    /** Follows the applied state, in any role. */
+    /**
+     * Picks up changes of the marks from the replicated state. Followers do this too, because a future leader must know
+     * when it applied the last {@link AgeSessions}.
+     */
     void observe(ReplicatedState state, long now) {
         table = state.unconfirmed();
         if (table.term() != agedTerm) {
@@ -124,9 +144,10 @@ final class SessionConfirmations {
     }
 
     /**
-     * Begins to time the open sessions.
+     * Starts the expiry timers of the open sessions when this node becomes the leader. A marked session gets only the
+     * time that it has left, and any other session its full time to live.
      *
-     * @param alone when earlier leaders have stopped extending sessions; not before {@code now}
+     * @param alone the time from which no earlier leader can extend sessions any more; not before {@code now}
      */
     void leaderStarted(long itsTerm, ReplicatedState state, SessionKeeper keeper, long alone, long now) {
         term = itsTerm;
@@ -150,7 +171,8 @@ final class SessionConfirmations {
         for (TimedSession each : state.locks().sessions()) {
             Optional<Silence> silence = table.silence(each.session());
             if (isMarked(each.session())) {
-                // The next leader may have restarted, so the log must learn at once how much time has passed.
+                // Renew the mark immediately, so that the log records how much time has passed. The next leader may
+                // have restarted, and then couldn't measure that time itself.
                 suspects.add(new Suspect(now, each.session()));
             } else if (silence.isPresent()) {
                 long silentMillis = silence.get().term() == term
@@ -171,7 +193,10 @@ final class SessionConfirmations {
         suspects.clear();
     }
 
-    /** Takes a new session. A proposed {@link AgeSessions} may stand behind it in the log, without an exemption for it. */
+    /**
+     * Called when a session has been opened. A pending {@link AgeSessions} may be applied after the opening and mark
+     * the session without exempting it, so the session is reported to remove that mark.
+     */
     void opened(String session) {
         if (aging != null) {
             unreported.add(session);
@@ -183,11 +208,15 @@ final class SessionConfirmations {
         unreported.remove(session);
     }
 
-    /** Takes a keepalive of an open session. Keeps it if it must not be answered yet, and returns whether it did. */
+    /**
+     * Processes a keepalive of an open session. Returns true if its answer must wait for the log, in which case
+     * {@link #takeConfirmed} returns the keepalive later.
+     */
     boolean holds(NodeId from, KeepAlive question, long now) {
         String session = question.session();
         boolean isListed = isMarked(session) || table.silence(session).isPresent();
-        // Each keepalive of a session that the log still lists makes up for a report that was dropped.
+        // Report the session again as long as the log shows it as marked or silent, because an earlier report may have
+        // been lost.
         if (isListed && now - heard.getOrDefault(session, now) >= 0) {
             heard.put(session, now + REPEAT_NANOS);
             unreported.add(session);
@@ -200,8 +229,9 @@ final class SessionConfirmations {
     }
 
     /**
-     * No node counts the time of a mark before its {@link AgeSessions} is committed, so a proposal alone delays no answer.
-     * But a leader that is behind with applying can't tell whether a follower counts already.
+     * Whether the answer to a keepalive must wait for the log. A mark's time starts to run only when its
+     * {@link AgeSessions} is committed, so a mere proposal delays no answer. However, a leader that has not applied all
+     * committed entries must wait too, because a follower may already have applied the mark.
      */
     private boolean mustWait(String session) {
         // planted: session-01
@@ -212,7 +242,7 @@ final class SessionConfirmations {
         return table.leftMillis(session).isPresent();
     }
 
-    /** Returns the keepalives that need not wait any longer, once. */
+    /** Removes and returns the waiting keepalives that may be answered now. */
     List<Held> takeConfirmed() {
         if (!mayAnswer || held.isEmpty()) {
             return List.of();
@@ -230,7 +260,8 @@ final class SessionConfirmations {
         if (isStarting) {
             isStarting = false;
             findSuspects(state, clusterMillis, now);
-            // The first entry of a term carries no time, so this command dates the term for the next leader.
+            // The first log entry of a term carries no time. This empty command records when the term began, so that
+            // the next leader can tell how long sessions have been silent.
             commands.add(new ConfirmSessions(List.of()));
         }
         if (isAnySilent(state, now)) {
@@ -240,7 +271,7 @@ final class SessionConfirmations {
             repeatPauseNanos = REPEAT_NANOS;
         }
         if (aging != null && now - repeatNanos >= 0) {
-            // The pause grows, because a slow log would otherwise get ever more copies of the exemptions.
+            // Double the pause, so that a slow log isn't flooded with repeated copies of the exemptions.
             repeatNanos = now + repeatPauseNanos;
             repeatPauseNanos *= 2;
             commands.add(aging);
@@ -268,8 +299,10 @@ final class SessionConfirmations {
     }
 
     /**
-     * The overlap covers the leaders that may still answer keepalives when a node applies the command: earlier ones, and
-     * this one if its successor was elected early and commits the command. A quorum ends within an election timeout.
+     * Creates the command that marks the sessions. Its {@code overlapMillis} is added to their remaining time, because
+     * a leader may still be answering keepalives when another node applies the command. That can be an earlier leader,
+     * or this one if its successor was elected early and commits the command. Such a leader loses its quorum within an
+     * election timeout.
      */
     private AgeSessions aging(ReplicatedState state, long now) {
         long passedMillis = agedTerm == 0 ? 0 : Math.max(0, now - agedNanos) / NANOS_PER_MILLI;
@@ -279,8 +312,9 @@ final class SessionConfirmations {
     }
 
     /**
-     * A session is marked if it was silent for a whole earlier term, or in this one for half of its time to live. So one
-     * that a leader has spared because another fell silent first is marked by the next leader at the latest.
+     * Whether a session is exempted from marking. It is not exempted if it is already marked, or has been silent since
+     * an earlier term, or has been silent in this term for half of its time to live, unless this leader has heard from
+     * it. A dead session that is exempted here is therefore marked by the next leader at the latest.
      */
     private boolean isExempt(TimedSession timed, long now) {
         String session = timed.session();

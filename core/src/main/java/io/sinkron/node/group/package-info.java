@@ -1,4 +1,2 @@
-/**
- * The group of nodes: its members, leases and sessions, on the member's side and on the leader's.
- */
+/** Manages the cluster's membership, leases and sessions, on both the member's side and the leader's side. */
 package io.sinkron.node.group;
