@@ -16,7 +16,11 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
-/** Proposes the commands that fall due at the leader: those of its duties, and the removal of dead keys. Pure. */
+/**
+ * Proposes the commands that a leader issues on its own initiative: those of {@link LeaderDuties}, such as view changes
+ * and session expiries, and the cleanup of deleted cache keys that {@link DeadKeys} schedules. Uses no threads, clocks
+ * or I/O.
+ */
 @NullMarked
 final class LeaderChores {
     private final Raft raft;
@@ -66,8 +70,8 @@ final class LeaderChores {
     }
 
     /**
-     * Performs a command that the leader found due. If a move of stored data began with the view, the view becomes
-     * active when the move is settled.
+     * Proposes a command that is due. The exception is the activation of a view during a move of data to or from an
+     * external store: that starts the {@link StoreMover} instead, and the view becomes active when the move has ended.
      */
     private void perform(CommandBody command, long now) {
         Optional<StoreMove> move = applier.state().move();

@@ -15,7 +15,11 @@ import io.sinkron.node.log.Reads;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
-/** Knows the leader and whether this node may act as it, and tells the node's parts of a change. Pure. */
+/**
+ * Tracks who the leader is and whether this node may act as the leader, and notifies the node's other components when
+ * the leader, the term or this node's role changes. A <em>turn</em> is one iteration of the event loop. Uses no
+ * threads, clocks or I/O.
+ */
 @NullMarked
 final class LeaderWatch {
     private final Raft raft;
@@ -60,7 +64,7 @@ final class LeaderWatch {
         return leader;
     }
 
-    /** Notes that the node has applied the entries of this turn. */
+    /** Called after the node has applied this turn's log entries, to record whether a new leader has caught up. */
     void applied() {
         if (raft.isReadyLeader() && !applier.isBehind()) {
             readyTerm = raft.term();
@@ -68,19 +72,22 @@ final class LeaderWatch {
     }
 
     /**
-     * Whether this node leads and its state includes all earlier commits. Raft's own answer covers only what it has
-     * handed out.
+     * Whether this node is the leader and has applied every entry that was committed in earlier terms.
+     * {@link Raft#isReadyLeader} is not enough, because it only says that Raft has released those entries for applying.
      */
     boolean isReadyLeader() {
         return raft.isReadyLeader() && readyTerm == raft.term();
     }
 
-    /** Whether this node is a ready leader that a majority follows. */
+    /** Whether {@link #isReadyLeader} is true and a majority has recently confirmed this node's leadership. */
     boolean isSure(long now) {
         return isReadyLeader() && raft.hasQuorum(now);
     }
 
-    /** Takes over what Raft has decided in this turn. Returns whether the leader or this node's duties have changed. */
+    /**
+     * Reads Raft's current leader, role and term, and notifies the other components of any change. Returns whether one
+     * of the three has changed, or this node has started or stopped performing the leader's duties.
+     */
     boolean observe(long now) {
         boolean wasOnDuty = duties.isOnDuty();
         duties.observe(isReadyLeader(), raft.term(), raft.earlierQuorumEndNanos(), applier.state(), now);
@@ -108,8 +115,9 @@ final class LeaderWatch {
     }
 
     /**
-     * A single node needs one request to enter its own view, and another for its lease. If both waited for the timer of
-     * renewals, every test that starts a node would wait too.
+     * Speeds up the start of a single-member cluster by sending its lease requests immediately. The member needs one
+     * request to join the view (the list of serving members) and a second to get its lease. If each waited for the
+     * renewal timer, every test that starts a node would be delayed.
      */
     private void askForLeaseIfAlone(boolean wasOnDuty, long now) {
         long epoch = applier.state().view().active().epoch();

@@ -7,8 +7,9 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The parts of a node that act when time passes. Each is listed once, with its tick and its deadline together, so no
- * part can have one without the other by mistake. Pure.
+ * The list of a node's components that have time-driven work. A component provides a <em>tick</em> function, which does
+ * the work that is due, and a <em>deadline</em> function, which says when the next tick is needed. Both are registered
+ * in one call, so that neither can be forgotten. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class Schedule {
@@ -16,22 +17,26 @@ final class Schedule {
     private final List<LongUnaryOperator> deadlines = new ArrayList<>();
 
     /**
-     * Adds a part. Parts tick in the order in which they were added.
+     * Adds a component. Components tick in the order in which they were added.
      *
-     * @param tick gets the time up to which all received messages have been processed
-     * @param deadline gets a far time, and returns when the tick is next needed
+     * @param tick is called with the time up to which all received messages have been processed
+     * @param deadline is called with a time far in the future, and returns when the next tick is needed, or its
+     *     argument if no tick is needed
      */
     void add(LongConsumer tick, LongUnaryOperator deadline) {
         ticks.add(tick);
         deadlines.add(deadline);
     }
 
-    /** Adds a part that acts at the end of each turn, and needs a turn at its deadline. */
+    /**
+     * Adds a component without a tick function. It does its work at the end of every iteration of the event loop, and
+     * only needs the loop to wake up at its deadline.
+     */
     void addDeadline(LongUnaryOperator deadline) {
         deadlines.add(deadline);
     }
 
-    /** Adds a part for which the ticks that other parts cause are frequent enough. */
+    /** Adds a component without a deadline, because the other components cause ticks often enough for it. */
     void addTick(LongConsumer tick) {
         ticks.add(tick);
     }
@@ -42,7 +47,7 @@ final class Schedule {
         }
     }
 
-    /** Returns the earliest deadline of all parts, or {@code far} if that is earlier. */
+    /** Returns the earliest deadline of all components, or {@code far} if that is earlier. */
     long deadline(long far) {
         long first = far;
         for (int i = 0; i < deadlines.size(); i++) {

@@ -15,7 +15,10 @@ import io.sinkron.spi.SnapshotStep;
 import io.sinkron.spi.StoredSnapshot;
 import org.jspecify.annotations.NullMarked;
 
-/** Hands the steps of writing and restoring snapshots to the driver, and takes their results. Pure. */
+/**
+ * Asks the node's driver to write and restore snapshots outside the event loop, in steps, and processes the result of
+ * each step. A <em>turn</em> is one iteration of the event loop. Uses no threads, clocks or I/O.
+ */
 @NullMarked
 final class SnapshotWork {
     private final Raft raft;
@@ -32,12 +35,12 @@ final class SnapshotWork {
         this.calls = new SnapshotCalls(outputs);
     }
 
-    /** Takes a call that waits for a snapshot of the present state. */
+    /** Registers a call that is answered once a snapshot includes everything that this node has applied so far. */
     void call(Call.TakeSnapshot call) {
         calls.call(call, applier.state().appliedIndex());
     }
 
-    /** Adds the steps that are due to the effects of this turn. */
+    /** Emits the snapshot steps that are due, for the driver to perform after this turn. */
     void endTurn(long now) {
         snapshots.want(calls.answer(raft.snapshot(), now));
         for (SnapshotStep step : snapshots.steps(applier.state(), raft::configAt, now)) {
@@ -46,7 +49,9 @@ final class SnapshotWork {
         applier.restore().ifPresent(task -> outputs.add(new NodeEffect.Offload(task)));
     }
 
-    /** Takes the result of a step. Returns whether a restored state has replaced the node's. */
+    /**
+     * Processes the result of a step. Returns whether the node's state was replaced by one restored from a snapshot.
+     */
     boolean done(SnapshotResult result, long now) {
         if (result instanceof SnapshotResult.Restored restored) {
             return applier.restored(restored);

@@ -1,4 +1,5 @@
 /**
- * Joins the parts of a node into one pure machine, {@link io.sinkron.node.core.Node}, and ends its calls.
+ * Combines the components of a member into one deterministic state machine, {@link io.sinkron.node.core.Node}, and
+ * completes the calls that are made to it.
  */
 package io.sinkron.node.core;
