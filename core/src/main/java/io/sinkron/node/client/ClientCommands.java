@@ -29,24 +29,38 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The commands of a client. It is their origin, like a member, and its member is only the way to the leader. So a
- * command keeps its id at every member, has one effect, and a wait keeps its place.
+ * Sends a client's commands to the replicated log, and tracks them until they are answered. The client numbers its
+ * commands itself, and its member only forwards them to the leader. A command therefore keeps its id when it is resent
+ * through another member: it takes effect once, and a waiting acquire keeps its place in the lock's queue.
  *
- * <p>Each command names a cluster time after which it is not applied, and the state forgets the client after the latest
- * one. These times never go back, so a cancellation outlives the acquire that it forbids. Pure.
+ * <p>Each command carries an <em>expiry</em>, a cluster time after which it is not applied. The replicated state
+ * forgets the client when the latest expiry has passed. Expiries never decrease from one command to the next, so a
+ * cancellation stays valid at least as long as the acquire that it cancels. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class ClientCommands implements Route {
-    /** How long a command stays valid after its call's deadline. It covers the error of the client's cluster time. */
+    /**
+     * How long a command stays valid after its call's deadline, to allow for error in the client's estimate of cluster
+     * time.
+     */
     private static final long MARGIN_MILLIS = 15_000;
 
-    /** The client's clock may be slower than the cluster's by less than one part in this many. */
+    /**
+     * Expiries are extended by 1/{@code DRIFT_PART} of the remaining time, in case the client's clock runs slower than
+     * the cluster's.
+     */
     private static final int DRIFT_PART = 8;
 
-    /** Valid times are multiples of this, so that the state seldom reorders its clients. */
+    /**
+     * Expiries are rounded up to a multiple of this, so that the replicated state, which sorts clients by expiry,
+     * seldom has to reorder them.
+     */
     private static final long STEP_MILLIS = 10_000;
 
-    /** How far ahead a command is valid at most. A client that waits longer renews that after half of the time. */
+    /**
+     * The furthest deadline that an expiry covers. A client that waits longer for a lock sends a command with a later
+     * expiry when half of this time is left.
+     */
     private static final long HORIZON_NANOS = Duration.ofMinutes(20).toNanos();
 
     private static final long RENEWAL_CHECK_NANOS = Duration.ofMinutes(1).toNanos();
@@ -57,18 +71,18 @@ final class ClientCommands implements Route {
     private final Outputs outputs;
     private final Proposer proposer;
 
-    /** The valid time of the commands from each sequence on. */
+    /** Maps a sequence number to the expiry of the commands from that number up to the next key. */
     private final TreeMap<Long, Long> untilMillis = new TreeMap<>();
 
     private long lastSent;
     private long lastUntilMillis;
 
-    /** The latest deadline of a call, as far as commands are valid for it. */
+    /** The latest call deadline that new expiries must cover; at most {@link #HORIZON_NANOS} ahead. */
     private long horizonNanos;
 
     private long renewalCheckNanos;
 
-    /** The highest sequence that the member has answered, and when it last got further. */
+    /** The highest sequence number that the member has answered. {@link #answeredNanos} is when it last increased. */
     private long lastAnswered;
 
     private long answeredNanos;
@@ -99,7 +113,7 @@ final class ClientCommands implements Route {
                 .ifPresent(refusal -> outputs.complete(call.id(), refusal));
     }
 
-    /** Makes the next commands valid until a call's deadline, or as long as they can be. */
+    /** Ensures that new commands stay valid until this deadline, or for {@link #HORIZON_NANOS} if that ends sooner. */
     private void cover(long deadlineNanos, long now) {
         long end = now + Math.min(HORIZON_NANOS, deadlineNanos - now);
         horizonNanos = end - horizonNanos > 0 ? end : horizonNanos;
@@ -124,7 +138,8 @@ final class ClientCommands implements Route {
         if (until < link.clusterMillis(now) && proposer.giveUp(command.id(), now)) {
             return Optional.of(true);
         }
-        // What is no call of the application, such as a cancellation, may be applied twice.
+        // An expired command that reaches this point is an internal one, such as a cancellation. It is safe to apply
+        // twice, so it gets a new expiry.
         until = until < link.clusterMillis(now) ? extend(now) : until;
         link.ask(new ClientMessage.Propose(sequence, command.answeredBelow(), until, false, command.body()), now);
         return Optional.of(true);
@@ -138,7 +153,7 @@ final class ClientCommands implements Route {
         }
     }
 
-    /** Returns a command's valid time, which is fixed when the command is first sent. */
+    /** Returns a command's expiry, which is fixed when the command is first sent. */
     private long until(Command command, long now) {
         long sequence = command.id().sequence();
         if (sequence > lastSent) {
@@ -166,7 +181,7 @@ final class ClientCommands implements Route {
         return command.sequence();
     }
 
-    /** While the answers get further, later commands wait for a slow link. */
+    /** While answers to earlier commands keep arriving, this one is probably queued on a slow link and isn't resent. */
     @Override
     public boolean isUnderWay(long place, long now) {
         return place > lastAnswered && now - answeredNanos < NodeLimits.DEFAULT.resendNanos();
@@ -182,7 +197,10 @@ final class ClientCommands implements Route {
         return false;
     }
 
-    /** Asks a new member what has become of all commands and grants. It answers in this order. */
+    /**
+     * Resynchronizes with a new member: asks about the waiting acquires, resends the open commands, and then asks which
+     * locks this client still holds. The member answers in the same order.
+     */
     void connected(long now) {
         // planted: client-04
         for (Proposer.Waiting each : proposer.waiting()) {
@@ -202,7 +220,7 @@ final class ClientCommands implements Route {
         proposer.leaderChanged(now);
     }
 
-    /** Takes a message of the member; returns false if it is about something else. */
+    /** Processes a message from the member. Returns false if the message is not about commands, grants or sessions. */
     boolean receive(Message message, long now) {
         if (message instanceof ClientMessage.Applied applied) {
             reached(applied.sequence(), now);
@@ -266,7 +284,10 @@ final class ClientCommands implements Route {
         }
     }
 
-    /** The state ends the waits of a client that it forgets. */
+    /**
+     * Extends the client's expiry while acquires are waiting, by sending an otherwise harmless command. The replicated
+     * state would otherwise forget the client and end its waits.
+     */
     private void renew(long now) {
         boolean isSoon = lastUntilMillis - link.clusterMillis(now) < HORIZON_NANOS / 2 / 1_000_000;
         long before = horizonNanos;
@@ -288,7 +309,7 @@ final class ClientCommands implements Route {
         }
     }
 
-    /** Ends all waits, because the client is about to stop. */
+    /** Cancels all waiting acquires, because the client is about to stop. */
     void endWaits(long now) {
         proposer.cancelAcquires().forEach(acquire -> cancelWait(acquire, false, false, now));
     }
@@ -298,7 +319,7 @@ final class ClientCommands implements Route {
         expire(now + FAR_NANOS, now);
     }
 
-    /** Whether no command is open or waits. */
+    /** Whether every command has its final answer, so that none is in flight or waiting for a lock. */
     boolean isIdle() {
         return proposer.isIdle();
     }

@@ -17,9 +17,10 @@ import org.jspecify.annotations.NullMarked;
 /**
  * The configuration of a {@link ClientNode}. Immutable.
  *
- * @param self its id, from {@code ClientIds.of}
- * @param servers the addresses at which it looks for a member, beside those that it learns; at least one
- * @param maxCommandBytes as at the members
+ * @param self the client's id, from {@code ClientIds.of}
+ * @param servers the addresses at which the client looks for a member, in addition to those that it learns from the
+ *     cluster; at least one
+ * @param maxCommandBytes the maximum size of a command, which should equal that of the members
  */
 @NullMarked
 public record ClientOptions(NodeId self, List<String> servers, int maxCommandBytes, CacheOptions cache) {
@@ -36,7 +37,10 @@ public record ClientOptions(NodeId self, List<String> servers, int maxCommandByt
         return new ClientOptions(self, servers, NodeLimits.DEFAULT.maxCommandBytes(), CacheOptions.DEFAULT);
     }
 
-    /** Returns the options by which the services work, as those of a node that has joined no group. */
+    /**
+     * Returns these options as {@link NodeOptions} without any members, because the lock, queue and cache services take
+     * that type at clients too.
+     */
     public NodeOptions forServices() {
         return new NodeOptions(
                 self,

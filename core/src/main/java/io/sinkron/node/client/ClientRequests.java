@@ -31,16 +31,23 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls that a client's member makes for it. A call waits here while there is no member, and is repeated at the
- * next one if its first attempt can do no harm, however late that takes effect. Other calls, such as a purge, end as
- * unknown when their connection breaks. Pure.
+ * Tracks the calls that a client asks its member to make on its behalf, such as queue calls, keepalives and reads of
+ * locks. A request waits here while the client has no member. If the connection breaks, the request is repeated at the
+ * next member, provided that the first attempt can do no harm however late it takes effect. Other calls, such as a
+ * purge, then fail with an unknown outcome.
+ *
+ * <p>The client <em>confirms</em> the answers to sends, and large answers, so that the cluster can stop remembering
+ * those sends and can limit the data in transit. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class ClientRequests {
-    /** A call that breaks every connection, as by an answer that is too long, must not do so until its deadline. */
+    /**
+     * How often a request is repeated after a broken connection. The request itself may be the cause, for example if
+     * its answer is too large, and must not keep breaking connections until its deadline.
+     */
     private static final int MAX_BREAKS = 8;
 
-    /** The member's answer should arrive before the deadline here. */
+    /** How much earlier the member's deadline is than the caller's, so that the member's answer arrives in time. */
     private static final long MARGIN_NANOS = Duration.ofMillis(50).toNanos();
 
     private static final long CONFIRM_NANOS = Duration.ofMillis(50).toNanos();
@@ -49,7 +56,7 @@ final class ClientRequests {
     private static final long GIVE_BACK_NANOS = Duration.ofSeconds(10).toNanos();
     private static final int OTHER_BYTES = 64;
 
-    /** The id of a request that no caller waits for. */
+    /** The call id of an internal request, for which no caller waits. */
     private static final long NO_CALL = 0;
 
     private final MemberLink link;
@@ -58,10 +65,13 @@ final class ClientRequests {
     /** The requests that are still to be sent, by their ids. */
     private final TreeMap<Long, Open> held = new TreeMap<>();
 
-    /** The requests that the member has, by their ids. One that has ended here stays until the member ends it. */
+    /**
+     * The requests that were sent to the member, by their ids. A request stays here until the member responds, even if
+     * its call has already ended.
+     */
     private final Map<Long, Open> sent = new LinkedHashMap<>();
 
-    /** Never iterated. */
+    /** The requests whose callers are still waiting, by call id. Never iterated. */
     private final Map<Long, Open> byCall = new HashMap<>();
 
     private final Timers<Open> deadlines = new Timers<>();
@@ -71,7 +81,7 @@ final class ClientRequests {
     /** How many of the held and sent requests are receives. */
     private int receives;
 
-    /** How many answers the present connection has brought. */
+    /** The number of answers received on the current connection. */
     private long answers;
 
     /** The requests whose answers are still to be confirmed. */
@@ -93,7 +103,7 @@ final class ClientRequests {
         int breaks;
         boolean isEnded;
 
-        /** How a receive ends that the member returns; null unless it was cancelled. */
+        /** The refusal for the caller if this cancelled receive gets no messages; null unless it was cancelled. */
         @Nullable
         Refusal cancelled;
 
@@ -111,7 +121,10 @@ final class ClientRequests {
         }
     }
 
-    /** A listing counts with the size that its answer may have, so that few are open at once. */
+    /**
+     * Returns what a request counts towards the limit of bytes in flight. A listing is small but its answer can be
+     * large, so it counts as a fixed share of the limit, which allows only a few listings at once.
+     */
     private static int bytes(ClientRequest request) {
         if (request.isListing()) {
             return ClientLimits.OPEN_BYTES / ClientLimits.OPEN_LISTINGS;
@@ -148,7 +161,8 @@ final class ClientRequests {
     }
 
     /**
-     * Receives may wait for long, so they have a room of their own.
+     * Returns a refusal if too many requests are open. Receives have a separate limit, because they may wait for a long
+     * time.
      *
      * @param more how many requests beyond the usual limit may be open
      */
@@ -163,7 +177,10 @@ final class ClientRequests {
                 : Optional.empty();
     }
 
-    /** Returns how many more ordinary requests may be opened; negative while others use their extra room. */
+    /**
+     * Returns how many more ordinary requests may be opened. Negative if requests that may exceed the limit, such as
+     * keepalives and acknowledgements, have done so.
+     */
     int freePlaces() {
         return ClientLimits.OPEN_CALLS - (held.size() + sent.size() - receives);
     }
@@ -180,7 +197,10 @@ final class ClientRequests {
         return open;
     }
 
-    /** Sends what is due. Call it in every turn. */
+    /**
+     * Expires overdue calls, and sends due confirmations and waiting requests. Call this in every iteration of the
+     * event loop.
+     */
     void advance(long now) {
         expire(now);
         if (unconfirmed.size() >= CONFIRM_ANSWERS
@@ -217,7 +237,10 @@ final class ClientRequests {
                 now);
     }
 
-    /** A receive doesn't wait longer because the client has moved. */
+    /**
+     * Returns the request to send. A receive's wait is reduced by the time that has already passed, so that repeating
+     * it at another member doesn't prolong the wait.
+     */
     private static ClientRequest rest(Open open, long now) {
         if (open.request instanceof ClientRequest.ToQueue to && to.request() instanceof QueueRequest.Dequeue first) {
             long waitMillis = Math.max(0, first.waitMillis() - (now - open.madeNanos) / 1_000_000);
@@ -235,7 +258,9 @@ final class ClientRequests {
         unconfirmedBytes = 0;
     }
 
-    /** Ends the wait of a receive. Other calls go on to their ends, as at a member. */
+    /**
+     * Cancels a call if it is a receive. Other calls can't be cancelled and run to completion, as they do at a member.
+     */
     void cancel(long call) {
         Open open = byCall.get(call);
         if (open != null) {
@@ -255,7 +280,7 @@ final class ClientRequests {
         }
     }
 
-    /** Takes a message of the member; returns false if it is about something else. */
+    /** Processes a message from the member. Returns false if the message is not the response to a request. */
     boolean receive(Message message, long now) {
         if (message instanceof ClientMessage.Answered answered) {
             answers++;
@@ -276,7 +301,11 @@ final class ClientRequests {
         return Optional.ofNullable(open);
     }
 
-    /** The member counts the same answers, so it returns no call for long. */
+    /**
+     * Schedules a confirmation if this is the answer to a send or a large answer. This must cover every answer that the
+     * member counts as unconfirmed, because the member withholds further large answers while too many bytes are
+     * unconfirmed.
+     */
     private void awaitsConfirmation(long id, Answer answer, long now) {
         if (answer instanceof QueueAnswer.Enqueued || answer.heapBytes() >= ClientLimits.LONG_ANSWER_BYTES) {
             confirmAtNanos = unconfirmed.isEmpty() ? now + CONFIRM_NANOS : confirmAtNanos;
@@ -295,7 +324,8 @@ final class ClientRequests {
             end(open, Objects.requireNonNull(open.cancelled));
         } else if (open.attempt > 1
                 && (answer instanceof QueueAnswer.QueueFull || answer instanceof QueueAnswer.StateFull)) {
-            // The first attempt may reach the queue through the old member when there is room again.
+            // The outcome is unknown despite the refusal: the first attempt may still reach the queue through the old
+            // member once there is room again.
             end(
                     open,
                     new Refusal.OutcomeUnknown(
@@ -308,7 +338,9 @@ final class ClientRequests {
         }
     }
 
-    /** Messages that arrive after their call's deadline go back at once, and that delivery isn't counted. */
+    /**
+     * Returns messages to their queue if they arrived after the receive had ended. This doesn't count as a delivery.
+     */
     private void giveBack(Open open, Answer answer, long now) {
         if (open.request instanceof ClientRequest.ToQueue to
                 && answer instanceof QueueAnswer.Received received
@@ -322,10 +354,11 @@ final class ClientRequests {
     }
 
     /**
-     * Undoes a receive that is over although the answer of an attempt was lost. The queue's owner takes the messages of
-     * that attempt back when it sees a later one. So a last attempt follows, which only counts the messages.
+     * Frees the messages that an earlier attempt of a finished receive may have taken, if that attempt's answer was
+     * lost. The member that owns the queue requeues those messages when it sees a later attempt with the same id. This
+     * method therefore sends one more attempt, which only reads the queue's statistics.
      *
-     * @param hasReachedOwner whether a later attempt is known to have done that
+     * @param hasReachedOwner whether a later attempt is known to have reached the owner, so that none is needed
      */
     private void reclaim(Open open, boolean hasReachedOwner) {
         if (!hasReachedOwner
@@ -339,9 +372,10 @@ final class ClientRequests {
     }
 
     /**
-     * Holds a request for the next member, or ends it.
+     * Handles a request that got no result: queues it to be sent again if that is safe, and otherwise ends its call.
      *
-     * @param isReturned whether the member has given it back, and so doesn't begin it later
+     * @param isReturned true if the member has explicitly handed the request back, and so won't start it later; false
+     *     if the connection broke
      */
     private void again(Open open, boolean maybeDone, boolean isReturned) {
         open.attempt += maybeDone ? 1 : 0;
@@ -407,7 +441,7 @@ final class ClientRequests {
         }
     }
 
-    /** Takes the end of the connection. */
+    /** Called when the connection ends. Repeats or fails each request that the member has not answered. */
     void disconnected() {
         if (!unconfirmed.isEmpty()) {
             confirm();
@@ -420,14 +454,16 @@ final class ClientRequests {
         open.forEach(each -> again(each, true, false));
     }
 
-    /** Asks the member to end the waits of receives, which then go to the next member. */
+    /** Asks the member to cancel the waiting receives, so that they can be repeated at the next member. */
     void recall() {
         sent.values().stream()
                 .filter(open -> open.request.isReceive())
                 .forEach(open -> link.tell(new ClientMessage.Cancel(open.id)));
     }
 
-    /** Whether the member has only requests that read. */
+    /**
+     * Whether all requests that are open at the member are read-only, so that the client can disconnect without harm.
+     */
     boolean isDrained() {
         return sent.values().stream().allMatch(open -> isHarmless(open.request) && !open.request.isReceive());
     }

@@ -5,15 +5,16 @@ import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Tells a client when to ping its member, and when the member has been silent for too long. A connection that is cut
- * doesn't close, so only the client's own clock can tell. Pure.
+ * Decides when a client pings its member, and when the member has been silent for too long. A network failure doesn't
+ * close the connection, so only a timeout can detect it. That timeout, counted from an unanswered ping, is called the
+ * <em>patience</em>. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class Liveness {
     private static final long PATIENCE_NANOS = Duration.ofSeconds(2).toNanos();
     private static final long LEAST_PATIENCE_NANOS = Duration.ofMillis(150).toNanos();
 
-    /** How long a question may have no answer before a ping finds out whether the member is there. */
+    /** How long a request may go unanswered before the client pings the member to check that it is alive. */
     private static final long QUIET_NANOS = Duration.ofMillis(250).toNanos();
 
     private long pingAtNanos;
@@ -25,18 +26,21 @@ final class Liveness {
     private long hurriedNanos = PATIENCE_NANOS;
     private long hurriedUntilNanos;
 
-    /** Begins with a new member. */
+    /** Resets the timers for a new connection. */
     void connected(long now) {
         pingedNanos = now;
         replied();
     }
 
-    /** Returns how long a member may be silent. */
+    /** Returns how long the member may take to reply to a ping before the client disconnects from it. */
     long patience(long now) {
         return hurriedNanos < PATIENCE_NANOS && now - hurriedUntilNanos < 0 ? hurriedNanos : PATIENCE_NANOS;
     }
 
-    /** Shortens the patience until a session's next keepalive, so that another member can answer this one in time. */
+    /**
+     * Temporarily shortens the patience for a session keepalive that must be answered within {@code nanos}. If the
+     * member is dead, enough time is then left to send the keepalive to another one.
+     */
     void keepAliveWithin(long nanos, long now) {
         long wanted = Math.max(LEAST_PATIENCE_NANOS, nanos / 2);
         if (wanted <= patience(now) + LEAST_PATIENCE_NANOS) {
@@ -45,7 +49,9 @@ final class Liveness {
         }
     }
 
-    /** Notes a message that the member answers. */
+    /**
+     * Called when the client sends a message that expects an answer. Brings the next ping forward, in case none comes.
+     */
     void asked(long now) {
         long soon = now + Math.min(QUIET_NANOS, patience(now) / 2);
         if (!isPinged && soon - pingAtNanos < 0) {
@@ -53,13 +59,13 @@ final class Liveness {
         }
     }
 
-    /** Notes a message that shows that the member hears this client. */
+    /** Called when a reply arrives, which proves that the member receives this client's messages. */
     void replied() {
         isPinged = false;
         pingAtNanos = pingedNanos + ClientLimits.PING_NANOS;
     }
 
-    /** Whether a ping must be sent now. */
+    /** Returns whether a ping is due. If so, the caller must send it, because it is recorded as sent. */
     boolean takePing(long now) {
         if (isPinged || now - pingAtNanos < 0) {
             return false;
@@ -78,7 +84,7 @@ final class Liveness {
         return isPinged ? pingedNanos + patience(now) : pingAtNanos;
     }
 
-    /** Returns the time by which a member that is silent from now on is given up. */
+    /** Returns the latest time at which the client would notice that its member has been silent since {@code now}. */
     static long noticedBy(long now) {
         return now + ClientLimits.PING_NANOS + PATIENCE_NANOS;
     }

@@ -23,7 +23,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A client's connection to its member, and the way to the next one.
+ * Manages a client's connection to its member, and switches to another member when necessary.
  *
  * <pre>
  *   SEARCHING ──welcome──▶ OPEN ──asked to go, member can't serve, better member──▶ MOVING
@@ -31,23 +31,28 @@ import org.jspecify.annotations.NullMarked;
  *       └───────────────────┴─────────────────────────────────────────────────────────┘
  * </pre>
  *
- * <p>A client that moves sends no new calls and lets its open ones end, so that none needs to be repeated. Pure.
+ * <p>A <em>move</em> is an orderly switch: the client sends no new calls and lets the open ones finish, so that none
+ * has to be repeated. To <em>spread</em> the load, a client also checks from time to time whether it is connected to
+ * the member that {@link MemberSearch} ranks first for it, and moves there if not. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class MemberLink {
     private static final long RETRY_MILLIS = 500;
     private static final long STAGGER_NANOS = Duration.ofMillis(500).toNanos();
 
-    /** How long a client that moves in order still counts as ready. */
+    /** How long a client still reports itself as ready after it has left its member in an orderly move. */
     private static final long MOVE_NANOS = Duration.ofSeconds(1).toNanos();
 
-    /** A connection that ended sooner is followed by a pause, so that a member that drops it isn't kept busy. */
+    /**
+     * If a connection breaks within this time, the client pauses for as long before it reconnects, so that it doesn't
+     * flood a member that keeps dropping it.
+     */
     private static final long SHORT_NANOS = Duration.ofMillis(50).toNanos();
 
     private static final long FIRST_SPREAD_NANOS = Duration.ofSeconds(5).toNanos();
     private static final long LAST_SPREAD_NANOS = Duration.ofMinutes(10).toNanos();
 
-    /** The users of the connection. */
+    /** Is notified when the state of the connection changes. */
     interface Listener {
         /** The client has a new member. */
         void connected(long now);
@@ -55,16 +60,19 @@ final class MemberLink {
         /** The client begins to move, and sends no new calls. */
         void moving();
 
-        /** The client stays with its member, although it had begun to move. */
+        /** The client has abandoned a move and stays with its member, so calls may be sent again. */
         void stayed(long now);
 
         /** The connection ends. If it still works, messages that are sent within this call arrive. */
         void disconnected(long now);
 
-        /** The member has told another status. */
+        /** The member has sent a new status, which {@link MemberLink#status} returns. */
         void statusChanged(ClientMessage.Status before, long now);
 
-        /** Whether the member has no call of this client that had better end there. */
+        /**
+         * Whether the client can disconnect without harm, because no call that should finish at this member is still
+         * open.
+         */
         boolean isDrained();
     }
 
@@ -90,7 +98,7 @@ final class MemberLink {
     private long connectedNanos;
     private long readyUntilNanos;
 
-    /** Since when the member has not served; only while it doesn't. */
+    /** When the member stopped serving, for lack of a leader or a lease. Meaningful only while it doesn't serve. */
     private long idleSinceNanos;
 
     /** Why the client moves; empty if it has only found a better member. */
@@ -128,7 +136,7 @@ final class MemberLink {
         this.clusterMillisAtNanos = now;
     }
 
-    // For the users
+    // Queries and sending
 
     /** Whether new calls may be sent. */
     boolean isOpen() {
@@ -140,7 +148,7 @@ final class MemberLink {
         return phase == Phase.OPEN || phase == Phase.MOVING;
     }
 
-    /** Returns the last status of the present or the last member. */
+    /** Returns the latest status from the current member, or from the previous one while the client has none. */
     ClientMessage.Status status() {
         return status;
     }
@@ -150,7 +158,7 @@ final class MemberLink {
         return version;
     }
 
-    /** Returns until when the client counts as ready. */
+    /** Returns the time until which the client reports itself as ready, unless a reply from its member extends that. */
     long readyUntilNanos() {
         return readyUntilNanos;
     }
@@ -167,7 +175,7 @@ final class MemberLink {
         }
     }
 
-    /** Sends a message that the member answers. */
+    /** Sends a message that expects an answer, and arranges a ping in case none comes. */
     void ask(Message message, long now) {
         tell(message);
         liveness.asked(now);
@@ -178,7 +186,10 @@ final class MemberLink {
         liveness.keepAliveWithin(nanos, now);
     }
 
-    /** Returns why the client doesn't serve, or won't when {@link #readyUntilNanos} has passed. */
+    /**
+     * Returns why the client is not ready. While it still is, returns the reason that will apply if
+     * {@link #readyUntilNanos} passes.
+     */
     List<String> reasons() {
         if (isConnected()) {
             String trouble = status.leader().isEmpty() ? " knows no leader" : " has no valid lease";
@@ -222,12 +233,15 @@ final class MemberLink {
         }
     }
 
-    /** Leaves the member at once. */
+    /** Disconnects from the member immediately, without waiting for open calls. */
     void drop(String reason, long now) {
         closed(connection, reason, now);
     }
 
-    /** Takes a message. Returns whether it is one of the present member for the users. */
+    /**
+     * Processes a message from any connection. Returns true if it comes from the current member and is not about the
+     * connection itself, in which case the caller must handle it.
+     */
     boolean arrived(long number, Message message, long now) {
         if (message instanceof ClientMessage.Goodbye goodbye) {
             closed(number, goodbye.reason(), now);
@@ -263,7 +277,10 @@ final class MemberLink {
         }
     }
 
-    /** The member has read its clock between the question and now. Only an estimate that contradicts that changes. */
+    /**
+     * Corrects the estimate of cluster time. The member read {@code millis} between {@code askedNanos} and now, which
+     * gives a lower and an upper bound for the current time. The estimate changes only if it is outside these bounds.
+     */
     private void timeIs(long millis, long askedNanos, long now) {
         long latest = millis + (now - askedNanos) / 1_000_000;
         clusterMillis = Math.max(millis, Math.min(latest, clusterMillis(now)));
@@ -288,7 +305,8 @@ final class MemberLink {
             version = found.version();
             connectedNanos = now;
             liveness.connected(now);
-            // The users send nothing before they know of the new member.
+            // Set the status before the phase becomes OPEN, so that the listener can't send calls until it is told of
+            // the new connection.
             statusIs(welcome.status(), now);
             phase = Phase.OPEN;
             outputs.publish(new NodeEvent.Connected(status.member(), address));
@@ -296,7 +314,10 @@ final class MemberLink {
         });
     }
 
-    /** Takes an attempt that has led to another cluster. */
+    /**
+     * Handles a connection attempt that has reached a member of another cluster. Closes the client for good if that
+     * persists and no member of its own cluster answers.
+     */
     void foreign(long number, String reason, long now) {
         if (search.foreign(number, reason, now) && phase == Phase.SEARCHING) {
             String advice = clusterId == 0
@@ -308,7 +329,7 @@ final class MemberLink {
         }
     }
 
-    /** Returns why the client will never have a member again; empty while it may. */
+    /** Returns why the client has given up connecting for good, or an empty string if it hasn't. */
     String finalReason() {
         return finalReason;
     }
@@ -330,7 +351,11 @@ final class MemberLink {
         listener.statusChanged(before, now);
     }
 
-    /** @param reason empty if the client may as well stay */
+    /**
+     * Begins an orderly move to another member.
+     *
+     * @param reason why the client must leave; empty if the move only spreads the load, and so may be abandoned
+     */
     private void move(String reason, long now) {
         if (phase == Phase.OPEN) {
             phase = Phase.MOVING;
@@ -350,7 +375,8 @@ final class MemberLink {
         outputs.publish(new NodeEvent.Disconnected(status.member(), reason));
         readyUntilNanos = earlier(readyUntilNanos, isInOrder ? now + MOVE_NANOS : now);
         search.greet(now);
-        // An attempt that hasn't opened may hang for long, as at a member's own address behind a balancer.
+        // Delay new attempts only for one that is already open. One that is still connecting may hang for long, for
+        // example if the member's own address is unreachable behind a load balancer.
         if (search.hasOpenAttempt()) {
             search.begin(stagger(now), now);
         } else {
@@ -376,7 +402,7 @@ final class MemberLink {
 
     // Time
 
-    /** Gives up on a member and on attempts that are silent. */
+    /** Closes the connection and any connection attempts that have been silent for too long. */
     void tick(long heardUntil, long now) {
         search.tick(heardUntil, now);
         if (isConnected() && liveness.isSilent(heardUntil, now)) {
@@ -384,7 +410,7 @@ final class MemberLink {
         }
     }
 
-    /** Takes the steps that are due. Call it in every turn. */
+    /** Starts or finishes a move, a search or a ping that is due. Call this in every iteration of the event loop. */
     void advance(long now) {
         if (phase == Phase.OPEN && !status.isServing() && now - idleEndNanos(now) >= 0) {
             move(
@@ -407,7 +433,10 @@ final class MemberLink {
         }
     }
 
-    /** An election ends by itself, and then other members would serve no sooner. */
+    /**
+     * Returns when to leave a member that has stopped serving. The client waits a little first, because the cause may
+     * be an election, during which no other member could serve it either.
+     */
     private long idleEndNanos(long now) {
         return idleSinceNanos + liveness.patience(now) / 2;
     }
@@ -423,7 +452,10 @@ final class MemberLink {
         }
     }
 
-    /** Connects to the best member. The client moves only once that has worked, because it may not reach that address. */
+    /**
+     * Starts a connection attempt to the client's preferred member, unless that is the current one. The client moves
+     * only once the attempt has succeeded, because the address may be unreachable from here.
+     */
     private void spread(long now) {
         List<String> preferred = search.preferred(status);
         if (!preferred.isEmpty()
@@ -439,7 +471,10 @@ final class MemberLink {
         spreadAtNanos = now + spreadPauseNanos + random.nextLong(spreadPauseNanos);
     }
 
-    /** Returns when {@link #tick} or {@link #advance} is next needed. Spreading can wait for a ping. */
+    /**
+     * Returns when {@link #tick} or {@link #advance} is next needed. {@link #spread} has no deadline of its own,
+     * because it can wait until the next ping is due.
+     */
     long deadline(long now, long far) {
         long first = search.deadline(phase == Phase.SEARCHING, far);
         if (isConnected()) {

@@ -25,12 +25,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A client's attempts to connect. It tries the addresses in its own order, by rendezvous hashing (Thaler and
- * Ravishankar, 1998), so clients spread evenly without asking how many a member has. An attempt that hangs doesn't hold
- * up the next one (RFC 8305).
+ * Finds a member for a client by managing its connection attempts. An attempt opens a connection, <em>greets</em> the
+ * member with a {@code Hello}, and succeeds when the member replies with a {@code Welcome}.
  *
- * <p>A balancer or a name may lead to another member each time, so a configured address is tried again while an attempt
- * there hangs. Addresses that are likely to be silent are tried last, and all at once. Pure.
+ * <p>Each client tries the addresses in its own order, given by rendezvous hashing (Thaler and Ravishankar, 1998), so
+ * clients spread evenly without knowing the members' loads. An attempt that hangs doesn't delay the next one for long
+ * (RFC 8305).
+ *
+ * <p>A load balancer or a DNS name may lead to a different member each time, so a configured address is tried again
+ * while an earlier attempt to it hangs. Addresses that are unlikely to answer are tried last, and all at once. Uses no
+ * threads, clocks or I/O.
  */
 @NullMarked
 final class MemberSearch {
@@ -38,19 +42,25 @@ final class MemberSearch {
     private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(25).toNanos();
     private static final int MAX_DOUBLINGS = 4;
 
-    /** The time between two pings of an unanswered greeting. Only an end that sends learns of a lost connection. */
+    /**
+     * The interval between pings while a greeting is unanswered. TCP reports a lost connection only to an end that
+     * sends.
+     */
     private static final long PING_NANOS = Duration.ofMillis(250).toNanos();
 
-    /** The most attempts at one address whose handshakes hang. */
+    /** The maximum number of simultaneous attempts to a configured address that may be a load balancer. */
     private static final int MAX_OPENING = 4;
 
-    /** An attempt that hasn't opened after this time counts as silent, if it is given up. */
+    /** If an attempt is closed after it has been connecting for this long, its address is remembered as silent. */
     private static final long SILENT_NANOS = Duration.ofMillis(250).toNanos();
 
-    /** After this time a greeting gives way to another attempt at its address. It doubles each time. */
+    /**
+     * How long an open attempt may wait for its welcome before a newer attempt to the same address replaces it. The
+     * time doubles with each replacement.
+     */
     private static final long FIRST_GREETING_NANOS = Duration.ofMillis(500).toNanos();
 
-    /** For how long the client must find only another cluster before it gives up its own. */
+    /** How long the configured addresses must lead only to another cluster before the client stops searching. */
     private static final long FOREIGN_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final ClientOptions options;
@@ -62,13 +72,18 @@ final class MemberSearch {
     /** Why the last attempt at each address has failed. */
     private final TreeMap<String, String> failures = new TreeMap<>();
 
-    /** Whether the last attempt at an address was silent, or has opened. */
+    /** For each address, true if the last attempt got no response, and false if its connection opened. */
     private final Map<String, Boolean> wasSilent = new HashMap<>();
 
-    /** Whether the client has reached its last member at that member's own address, or has had none. */
+    /**
+     * Whether the client reached its last member at that member's own address, rather than through a load balancer.
+     * Initially true.
+     */
     private boolean isDirect = true;
 
-    /** Since when a configured address leads to another cluster, and no other member has answered. */
+    /**
+     * Since when a configured address has led to another cluster without any other member answering; empty if none has.
+     */
     private OptionalLong foreignSinceNanos = OptionalLong.empty();
 
     private long greetingNanos = FIRST_GREETING_NANOS;
@@ -84,7 +99,7 @@ final class MemberSearch {
         GREETED
     }
 
-    /** @param sinceNanos when it has reached its stage */
+    /** @param sinceNanos when the attempt entered its current stage */
     private record Attempt(String address, Stage stage, int version, long sinceNanos) {
         long endNanos() {
             return sinceNanos + (stage == Stage.GREETED ? 2 * ClientLimits.GREETING_NANOS : OPEN_NANOS);
@@ -101,13 +116,15 @@ final class MemberSearch {
         this.nextNanos = now;
     }
 
-    /** Returns the addresses of the live members that own a part of the ring, the best one first. */
+    /**
+     * Returns the addresses of the live members that serve queues and cache keys, in this client's order of preference.
+     */
     List<String> preferred(ClientMessage.Status known) {
         return inOrder(
                 known.active().members().stream().filter(Member::isOwner).map(member -> address(member.id(), known)));
     }
 
-    /** A transport that was given no addresses knows the members by their names. */
+    /** Returns a member's address, or its name if it has none. A transport without addresses connects by name. */
     static String address(NodeId member, ClientMessage.Status known) {
         String address = known.group().addresses().getOrDefault(member, "");
         return address.isEmpty() ? member.value() : address;
@@ -169,12 +186,18 @@ final class MemberSearch {
         return now - attempt.sinceNanos >= (attempt.stage == Stage.OPENING ? staggerNanos : greetingNanos);
     }
 
-    /** A client behind a balancer often can't reach the members' own addresses. */
+    /**
+     * Whether an address is unlikely to answer. That is so if its last attempt was silent. It is also assumed of an
+     * untried address that isn't configured if the client last connected through a load balancer, because such a client
+     * often can't reach the members directly.
+     */
     private boolean isDoubtful(String address) {
         return wasSilent.getOrDefault(address, !isDirect && !options.servers().contains(address));
     }
 
-    /** After a round of failures the pause doubles, up to 0.8 s. */
+    /**
+     * Returns the random pause before the next round through all addresses. It doubles with each round, up to 0.8 s.
+     */
     private long pause() {
         long pause = FIRST_PAUSE_NANOS << Math.min(rounds, MAX_DOUBLINGS);
         return pause + random.nextLong(pause);
@@ -186,8 +209,9 @@ final class MemberSearch {
     }
 
     /**
-     * Notes that a connection has opened; returns false if it is no attempt any more. Of two open attempts at one address
-     * only one goes on: they may have the same member, which keeps only a client's newest connection.
+     * Records that an attempt's connection has opened. Returns false if the attempt has been abandoned. Only one open
+     * attempt per address is kept, because two may have reached the same member, which keeps only a client's newest
+     * connection.
      */
     boolean opened(long connection, int version, long now) {
         Attempt attempt = attempts.get(connection);
@@ -209,7 +233,10 @@ final class MemberSearch {
         return true;
     }
 
-    /** Greets the members of all open attempts. The client must have no member, or it could see what they lack. */
+    /**
+     * Sends a {@code Hello} on every open attempt. The client must already have left its previous member. A new member
+     * catches up with the log when it is greeted, so afterwards the client must not see newer state elsewhere.
+     */
     void greet(long now) {
         attempts.replaceAll((connection, attempt) -> {
             if (attempt.stage != Stage.OPEN) {
@@ -221,7 +248,10 @@ final class MemberSearch {
         });
     }
 
-    /** Ends the search with an attempt that was accepted; empty if there is no such attempt. */
+    /**
+     * Ends the search because a member has welcomed this connection. Returns empty, and does nothing, if the connection
+     * is not a greeted attempt.
+     */
     Optional<Found> accept(long connection, ClientMessage.Status member, long now) {
         Attempt attempt = attempts.get(connection);
         if (attempt == null || attempt.stage != Stage.GREETED) {
@@ -257,14 +287,15 @@ final class MemberSearch {
         }
     }
 
-    /** Closes an attempt; ignores other connections. */
+    /** Closes a failed attempt and records the reason. Does nothing if the connection is not an attempt. */
     void failed(long connection, String reason, long now) {
         Attempt attempt = attempts.get(connection);
         if (attempt == null) {
             return;
         }
         if (attempt.stage != Stage.OPENING) {
-            // A member that doesn't serve yet may be one of the client's own cluster.
+            // The connection had opened, so the member may belong to this client's cluster and just not be serving yet.
+            // Restart the timer for giving up.
             foreignSinceNanos = OptionalLong.empty();
         }
         close(connection, reason, now);
@@ -272,7 +303,10 @@ final class MemberSearch {
         nextNanos = untried.isEmpty() ? now + pause() : now;
     }
 
-    /** Closes an attempt that has led to another cluster. Returns whether the client's own cluster counts as gone. */
+    /**
+     * Closes an attempt that has reached another cluster. Returns true if the client should give up, because this has
+     * gone on for {@link #FOREIGN_NANOS}.
+     */
     boolean foreign(long connection, String reason, long now) {
         Attempt attempt = attempts.get(connection);
         boolean isConfigured = attempt != null && options.servers().contains(attempt.address);
@@ -313,7 +347,7 @@ final class MemberSearch {
         return first;
     }
 
-    /** Returns what has become of each address, for people. */
+    /** Returns the state of the last attempt at each address, for error messages. */
     List<String> reasons() {
         TreeMap<String, String> all = new TreeMap<>(failures);
         attempts.values().forEach(attempt -> all.putIfAbsent(attempt.address, "no answer yet"));

@@ -1,5 +1,5 @@
 /**
- * A client as one pure machine, {@link io.sinkron.node.client.ClientNode}. It has no log and no share of the ring: it
- * makes its calls through one member at a time.
+ * The state machine of a client, {@link io.sinkron.node.client.ClientNode}. A client stores no log and serves no queues
+ * or cache keys. It makes its calls through one member at a time.
  */
 package io.sinkron.node.client;
