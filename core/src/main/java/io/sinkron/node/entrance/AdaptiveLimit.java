@@ -3,49 +3,63 @@ package io.sinkron.node.entrance;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Derives from the answers to one kind of calls how many of them should be in flight. It has three states:
+ * Computes how many calls of one kind may be <em>in flight</em> (started but not yet answered), from the rate and
+ * latency of their answers. {@link Entrance} makes further calls wait. There are three states:
  *
  * <ol>
- * <li><b>Unlimited</b>, while answers are prompt or the open calls can be served well within a timeout. A stall brings
- *     no answers, and so changes nothing. Only a sudden burst of cache writes starts slowly.
- * <li><b>Limited</b> to enough calls to keep the cluster busy. The others wait here instead of in the cluster, and
- *     finish no later for it. None is refused, because the cluster may yet catch up.
- * <li><b>Shedding</b>, once the backlog has made a call time out. A call that has too little time left when its turn
- *     comes is refused, so the cluster works only for callers that will get their answers.
+ * <li><b>Unlimited</b>, while answers are prompt or the open calls can be served well within a timeout. A stalled
+ *     cluster gives no answers, and so doesn't change the state. The one exception is a sudden burst of cache writes,
+ *     which is let in gradually.
+ * <li><b>Limited</b> to enough calls to keep the cluster busy. The others wait at this node instead of in the cluster,
+ *     which doesn't delay their completion. None is refused, because the cluster may still catch up.
+ * <li><b>Shedding</b>, once the backlog has made a call time out. A waiting call is refused if it has too little time
+ *     left when it could start, so the cluster works only on calls that can finish in time.
  * </ol>
  *
- * <p>Answers are counted in periods. A period ends with the first answer after {@link #PERIOD_NANOS}, so it contains a
- * whole batch of a slow disk. Pure.
+ * <p>Answers are counted in <em>periods</em>. A period ends with the first answer after {@link #PERIOD_NANOS}, so that
+ * it includes a whole batch of answers even on a slow disk. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class AdaptiveLimit {
     private static final long PERIOD_NANOS = 200_000_000L;
 
-    /** The default timeout. A longer one counts as this, because other callers wait behind the calls in flight. */
+    /**
+     * The default timeout of a call. Backlogs and latencies are judged against it even for calls with a longer timeout,
+     * because calls with the default one may be waiting behind those.
+     */
     private static final long HORIZON_NANOS = 5_000_000_000L;
 
-    /** Fewer open calls are no backlog. */
+    /** The minimum number of open calls that counts as a backlog. */
     private static final int MIN_BACKLOG = 16;
 
-    /** Added to every limit. It lets a limit grow from nothing, and evens out the shares of competing nodes. */
+    /** Added to every computed limit, so that a limit can grow from zero and competing nodes get similar shares. */
     private static final int HEADROOM = 4;
 
-    /** How many periods' answers may be in flight. A commit has up to three stages, each with a batch of its own. */
+    /**
+     * The limit, as a multiple of the answers per period. A commit has up to three stages, and each needs its own batch
+     * of calls to stay busy.
+     */
     private static final int PERIODS_IN_FLIGHT = 3;
 
-    /** The weight that a period loses with each later one. Peaks last longer until a call has failed. */
+    /**
+     * The factor by which past measurements fade with each period. Peaks fade by {@link #SLOW_DECAY} instead, unless
+     * calls are being shed.
+     */
     private static final double DECAY = 0.8;
 
     private static final double SLOW_DECAY = 0.98;
 
-    /** The cache writes that may be in flight before any is answered. One more may follow each millisecond. */
+    /** The initial limit for cache writes, before any is answered. It grows by one each millisecond. */
     private static final int FIRST_WRITES = 256;
 
     private final boolean isOfAcquires;
     private final boolean isOfWrites;
     private final long createdNanos;
 
-    /** For how many flights a call must have time: one to spare, and two for a load or write that follows. */
+    /**
+     * How much time a call needs to have left, in multiples of the peak time in flight: one for itself, one as a
+     * reserve, and for a cache read two more for the load or write that may follow.
+     */
     private final int flights;
 
     private long periodStartNanos;
@@ -62,13 +76,15 @@ final class AdaptiveLimit {
     /** The mean time from arrival to answer, in the last period that had answers. */
     private double latencyNanos;
 
-    /** The lowest such mean of the last seconds without shedding. */
+    /**
+     * The latency without overload: the lowest recent {@link #latencyNanos}. It drifts upwards, except while shedding.
+     */
     private double usualNanos = HORIZON_NANOS;
 
     private long servedNanos;
     private long failedNanos;
 
-    /** The longest timeout that the backlog has exceeded; 0 unless calls are being shed. */
+    /** The longest timeout of a call that has timed out because of the backlog; 0 unless calls are being shed. */
     private long exceededNanos;
 
     AdaptiveLimit(CallKind kind, long now) {
@@ -87,20 +103,22 @@ final class AdaptiveLimit {
         peakServed = Math.max(peakServed, served);
         latencySumNanos += (double) (now - arrivedNanos);
         servedNanos = now;
-        // In a surge each batch takes many times longer than the last, so the period's end would come too late.
+        // Update the latency before the period ends. In a surge, each batch takes many times longer than the last, so
+        // waiting for the end would react too late.
         latencyNanos = served >= MIN_BACKLOG / 2 ? latencySumNanos / served : latencyNanos;
     }
 
     /**
-     * Counts a call that has timed out. The backlog is to blame if the answered calls are late too; otherwise a part of
-     * the cluster is down. A long silence counts as well, because every answer may be coming just too late.
+     * Counts a call that has timed out, and starts shedding if the backlog is the cause. That is assumed if the
+     * answered calls are slow too; if they are fast, a part of the cluster is down, and shedding wouldn't help. A long
+     * time without any answer also starts shedding, because every answer may be arriving just too late.
      *
-     * @param isCrowded whether so many calls wait that they are a burden, whatever holds them up
+     * @param isCrowded whether so many calls are waiting that they should be shed whatever the cause
      */
     void timedOut(long timeoutNanos, long begunNanos, int open, boolean isCrowded, long now) {
         ended(begunNanos, now);
         boolean isSilent = now - servedNanos > 2 * HORIZON_NANOS;
-        // With a tight timeout, the usual latency must not count as late, because no refusal can lower it.
+        // The usual latency must not count as late just because the timeout is short, since shedding can't lower it.
         boolean isLate =
                 4 * latencyNanos > Math.min((double) HORIZON_NANOS, Math.max((double) timeoutNanos, 8 * usualNanos));
         if (open >= MIN_BACKLOG && (isSilent || isCrowded || isLate)) {
@@ -132,35 +150,40 @@ final class AdaptiveLimit {
     }
 
     /**
-     * Returns how many calls may be in flight when one with this timeout begins.
+     * Returns the limit of calls in flight that applies to a call with this timeout.
      *
-     * @param open the calls that wait or are in flight
+     * @param open the number of calls that are waiting or in flight
      */
     int calls(long timeoutNanos, int open, boolean hasWaiting, long now) {
         double busy = PERIODS_IN_FLIGHT * peakServed;
         if (exceededNanos > 0) {
-            // A flight below the cluster's latency would lower the rate, and with it the next limit.
+            // Allow as many calls as the cluster answers in this time. The time must not be too short: below the
+            // cluster's latency, it would lower the rate of answers, and with it the next limit.
             double flight = (double) Math.min(timeoutNanos, HORIZON_NANOS / 3);
             double inTime = recentServed / Math.max(1, recentNanos) * flight;
             return HEADROOM + (int) Math.min(busy, inTime);
         }
         boolean isLate = latencyNanos > (hasWaiting ? 0 : PERIOD_NANOS);
         boolean isBacklog = open >= MIN_BACKLOG && open > peakPerNano * HORIZON_NANOS / 2;
-        // Nothing else paces acquires on their way to the log, so the rest of a backlog must not leave all at once.
+        // Acquires stay limited as long as any are waiting. Nothing else throttles them on their way to the log, so the
+        // rest of a backlog must not start all at once.
         if (isLate && (isBacklog || (hasWaiting && isOfAcquires))) {
-            // On a saturated link the batches grow with the limit, until three of them take longer than the timeout.
-            // A tighter bound would starve a slow disk, whose batches take equally long at any size.
+            // On a saturated link, batches grow with the limit until three of them take longer than the timeout. So
+            // allow only as many batches as fit into the timeout. A tighter bound would starve a slow disk, whose
+            // batches take equally long at any size.
             double periodsInTime = (double) Math.max(timeoutNanos, HORIZON_NANOS) / (double) lastPeriodNanos;
             return HEADROOM + (int) Math.min(busy, Math.max(1, periodsInTime) * peakServed);
         }
-        // Writes start slowly, because each causes several messages, behind which the members' leases would wait.
+        // The limit for cache writes rises gradually, because each write causes several messages, and a burst of those
+        // would delay the members' lease renewals.
         return isOfWrites ? (int) (busy + FIRST_WRITES + (double) (now - createdNanos) / 1e6) : Integer.MAX_VALUE;
     }
 
     /**
-     * Decides whether to refuse a call whose turn has come. Each refusal prolongs the shedding. Acquires are refused
-     * after a quarter of their time, because most of it is meant for the lock, and a timeout costs a cancellation.
-     * Calls that are more patient than those that have timed out are never refused.
+     * Returns whether to refuse a waiting call that could start now, because it has too little time left. Each refusal
+     * prolongs the shedding. An acquire is refused once it has waited for a quarter of its timeout, because most of
+     * that time is meant for waiting for the lock, and a timeout costs an extra command to cancel it. A call whose
+     * timeout exceeds {@link #hopelessNanos} is never refused.
      */
     boolean sheds(long timeoutNanos, long leftNanos, long now) {
         double needed = isOfAcquires
@@ -171,7 +194,10 @@ final class AdaptiveLimit {
         return isShed;
     }
 
-    /** Returns the longest timeout that the backlog is likely to exceed; 0 unless calls are being shed. */
+    /**
+     * Returns the longest timeout with which a call is likely to time out in the backlog; 0 unless calls are being
+     * shed.
+     */
     long hopelessNanos() {
         return exceededNanos + exceededNanos / 2;
     }
@@ -180,12 +206,12 @@ final class AdaptiveLimit {
         return exceededNanos > 0 && now - failedNanos <= HORIZON_NANOS;
     }
 
-    /** Keeps shedding, because calls are being refused on arrival. */
+    /** Prolongs the shedding while calls are refused on arrival, since those calls never reach {@link #sheds}. */
     void prolong(long now) {
         failedNanos = now;
     }
 
-    /** Whether the cluster has answered no call for a whole default timeout. */
+    /** Whether the cluster has answered no call for about one default timeout. */
     boolean isStalled(long now) {
         return now - servedNanos >= HORIZON_NANOS - PERIOD_NANOS;
     }

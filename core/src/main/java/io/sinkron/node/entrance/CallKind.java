@@ -14,13 +14,19 @@ import org.jspecify.annotations.NullMarked;
 public enum CallKind {
     /** An acquire, or the opening of a session. */
     ACQUIRE("acquires"),
-    /** A send, or a change of its queue that must not overtake it, such as a purge. */
+    /** A send, or another change to a queue that must stay in order with sends, such as a purge. */
     SEND("sends"),
     READ("cache reads"),
     WRITE("cache writes"),
-    /** The read of a cache's generation. Writes need it too, so it must not wait behind a flood of other reads. */
+    /**
+     * A read of a cache's generation, the number that changes when the cache is cleared. Writes need it too, so it must
+     * not wait behind a flood of other reads.
+     */
     LOOKUP("cache lookups"),
-    /** A call that is never held back: it keeps or finishes earlier work, waits by design, or is an operator's. */
+    /**
+     * A call that is never delayed, because it extends or finishes earlier work (a keepalive, a release), is meant to
+     * wait (a receive), or comes from an operator.
+     */
     EXEMPT("other calls");
 
     final String plural;
@@ -54,14 +60,20 @@ public enum CallKind {
         return request instanceof CacheRequest.Get || request instanceof CacheRequest.GetOrMark ? READ : EXEMPT;
     }
 
-    /** Whether a call keeps or ends a lock or a delivery, and so may overtake all other calls in a flood. */
+    /**
+     * Whether a call may overtake other calls under overload. That applies to keepalives, to calls that end or extend a
+     * message delivery, and to exempt commands such as releases.
+     */
     public static boolean isUrgent(Call call) {
         return call instanceof Call.KeepAlive
                 || (call instanceof Call.Queue to && to.request().isSettlement())
                 || (call instanceof Call.Replicate && of(call) == EXEMPT);
     }
 
-    /** Whether a call continues a read that has missed. It is exempt, but takes a place among the reads in flight. */
+    /**
+     * Whether a call is a step of the load that follows a cache miss. Such a call never waits, but counts as a read in
+     * flight.
+     */
     static boolean isOfLoad(Call call) {
         return call instanceof Call.Cache to
                 && (unwrapped(to.request()) instanceof CacheRequest.Claim

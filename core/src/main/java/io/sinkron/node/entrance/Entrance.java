@@ -20,54 +20,73 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds back the calls of a member or client that the cluster has no capacity for. Without it, an overloaded cluster
- * serves each call just after its caller has given up, and releases and acknowledgements wait behind all that work. A
- * call that ends here has certainly had no effect.
+ * Admission control: delays or refuses the calls of a member or client that the cluster has no capacity for. Without
+ * it, an overloaded cluster serves each call just after its caller has given up, and releases and acknowledgements wait
+ * behind all that work. A call that is refused here has certainly had no effect.
  *
- * <p>The calls of one {@link CallKind} and one queue or cache form a <em>backlog</em>, whose {@link AdaptiveLimit} says
- * how many may be in flight. The others wait in <em>lanes</em>, which keep their order. A cache has a lane for each
- * key, and the lanes take turns, so that a hot key doesn't hold up the others. Other backlogs have a single lane.
+ * <p>The calls of one {@link CallKind} to one queue or cache form a <em>backlog</em>, whose {@link AdaptiveLimit} says
+ * how many may be <em>in flight</em> (started but not yet answered). The others wait in <em>lanes</em>, which are FIFO
+ * queues. A cache has a lane for each key, and the lanes are served round-robin, so that a hot key doesn't hold up the
+ * others. Other backlogs have a single lane.
  *
- * <p>The sends to all queues also share the node's room for open calls. A queue leaves a part of the free room to the
- * others, so that one whose owner is down doesn't stop them.
+ * <p>The sends to all queues also share the node's limit of open calls, in which each takes one <em>place</em>. A queue
+ * leaves some of the free places to other queues, so that a queue whose member is down can't block them.
  *
- * <p>The callers bound the number and the bytes of the waiting calls, on their own threads. Pure; only {@link
- * #refusal} is thread-safe.
+ * <p>The number and size of the waiting calls are not limited here, but on the callers' threads. Uses no threads,
+ * clocks or I/O. Only {@link #refusal} is thread-safe.
  */
 @NullMarked
 public final class Entrance implements Outputs.Progress {
-    /** The bytes in flight from which a backlog's calls wait, whatever its limit. */
+    /** When a backlog has this many bytes in flight, its further calls wait even if its limit allows more. */
     private static final long MAX_FLYING_BYTES = 16 << 20;
 
-    /** The most waiting calls that one turn begins, and the most refusals that it reports, so that it stays short. */
+    /**
+     * The most calls that one {@link #advance} starts. This and the next two limits keep each iteration of the event
+     * loop short.
+     */
     private static final int TURN_CALLS = 128;
 
     private static final int TURN_REFUSALS = 64;
 
-    /** The most waiting calls that one turn looks at. */
+    /** The most waiting calls that one {@link #advance} examines. */
     private static final int TURN_STEPS = 2_048;
 
-    /** A backlog that sheds calls takes no new ones while so many wait. */
+    /** When a backlog is shedding load and this many calls are waiting, it refuses new calls on arrival. */
     private static final int CROWD = 4_096;
 
-    /** The first answer to a lookup leaves a local copy, which answers the waiting ones. */
+    /**
+     * The limit for {@link CallKind#LOOKUP} calls in flight. It can be low, because the first answer is cached locally
+     * and then serves the waiting lookups.
+     */
     private static final int MAX_FLYING_LOOKUPS = 256;
 
-    /** With more waiting keys, a key's turn covers several writes, of so many bytes. */
+    /**
+     * If more keys than this are waiting, {@link #flyFollowers} may start several writes of one key together, up to
+     * {@link #MAX_FOLLOWING_BYTES}.
+     */
     private static final int FEW_LANES = 16;
 
     private static final int MAX_FOLLOWING_BYTES = 64 << 10;
 
-    /** A member ends a client's call up to 250 ms before its deadline. */
+    /**
+     * A call that fails this close to its deadline counts as timed out, because a member may end a client's call up to
+     * 250 ms early.
+     */
     private static final long DEADLINE_MARGIN_NANOS = 300_000_000L;
 
-    /** The wait that an acquire keeps. One whose wait ends on its way to the lock costs a cancellation. */
+    /**
+     * The time spent waiting here is deducted from an acquire's wait for the lock, but normally not below this. A wait
+     * that expired before the acquire reached the lock would cost an extra command to cancel it.
+     */
     private static final long MIN_WAIT_NANOS = 2_000_000_000L;
 
     private static final Refusal STALLED =
             new Refusal.Unavailable("the cluster has not answered this node's earlier calls", 500);
 
-    /** The places that sends leave to other calls. As many again are only for queues with no send in flight. */
+    /**
+     * The number of places that sends leave free for other calls. The same number again is reserved for queues that
+     * have no send in flight.
+     */
     private static final int SPARE_PLACES = 128;
 
     /** One queue's sends may take this many times the places that remain free. */
@@ -84,16 +103,28 @@ public final class Entrance implements Outputs.Progress {
     /** The backlogs that may have room for a waiting call. */
     private final Set<Backlog> due = new LinkedHashSet<>();
 
-    /** The queues that wait for a place, in order. They have no send in flight whose answer would make them due. */
+    /**
+     * The queues that are waiting for a free place, in order of arrival. They need this list because they have no send
+     * in flight, whose answer would add them to {@link #due}.
+     */
     private final Set<Backlog> unplaced = new LinkedHashSet<>();
 
-    /** The limits of backlogs that have shed their last call. Without them, the next calls would all begin at once. */
+    /**
+     * The limits of backlogs that became empty while they were shedding. They are kept for reuse, because a fresh limit
+     * would let the next flood of calls start all at once.
+     */
     private final Map<Subject, AdaptiveLimit> resting = new HashMap<>();
 
-    /** Reporting a refusal costs exceptions, so the calls behind a large number of them don't wait for that. */
+    /**
+     * Refusals that have yet to be reported to their callers. Each costs an exception, so they are reported a few at a
+     * time, and don't delay the calls that can start.
+     */
     private final ArrayDeque<Runnable> refused = new ArrayDeque<>();
 
-    /** The backlogs that take no new calls, each with the longest timeout that it refuses. Never changed in place. */
+    /**
+     * The backlogs that refuse new calls on arrival, each with the longest timeout that it refuses. Other threads read
+     * this map, so it is replaced and never modified.
+     */
     private volatile Map<Subject, Long> crowded = Map.of();
 
     private int flyingSends;
@@ -106,13 +137,16 @@ public final class Entrance implements Outputs.Progress {
         }
     }
 
-    /** Exists while it has open calls. */
+    /** The open calls of one kind to one queue or cache. It is removed when its last call ends. */
     private static final class Backlog {
         final Subject subject;
         final AdaptiveLimit limit;
         final Map<Bytes, Lane> lanes = new HashMap<>();
 
-        /** The lanes with waiting calls, in the order of their turns, except those that have their share in flight. */
+        /**
+         * The lanes with waiting calls, in the order in which they are served. A lane that has used up its share
+         * ({@link Entrance#hasItsShare}) is left out for the time being.
+         */
         final Set<Lane> ready = new LinkedHashSet<>();
 
         int open;
@@ -146,7 +180,7 @@ public final class Entrance implements Outputs.Progress {
         long begunNanos;
         boolean isFlying;
 
-        /** Null unless the call waits. */
+        /** The timer for the call's deadline; null unless the call is waiting. */
         Timers.@Nullable Timer<Entry> timer;
 
         Entry(Call call, Backlog backlog, Lane lane, long now) {
@@ -157,7 +191,7 @@ public final class Entrance implements Outputs.Progress {
             this.arrivedNanos = now;
         }
 
-        /** Takes or frees a place among the backlog's calls in flight. */
+        /** Adds this call to its backlog's counts of calls and bytes in flight, or removes it from them. */
         void occupy(boolean isTaken) {
             int change = (isTaken ? 1 : 0) - (isFlying ? 1 : 0);
             backlog.flying += change;
@@ -171,17 +205,22 @@ public final class Entrance implements Outputs.Progress {
         }
     }
 
-    /** Creates a member's entrance. Its sends may fill four backlogs, which leaves room for its clients' calls. */
+    /**
+     * Creates a member's entrance. It limits the sends to all queues to four times {@code maxFlying}, which leaves room
+     * for the calls of the member's clients.
+     */
     public Entrance(int maxFlying, Outputs outputs, Consumer<Call> begin) {
         this(maxFlying, sends -> 4 * maxFlying - sends, outputs, begin);
     }
 
     /**
-     * Creates an entrance, which must be {@linkplain Outputs#watch told} what becomes of its calls.
+     * Creates an entrance. The caller must {@linkplain Outputs#watch register} it, so that it is notified when its
+     * calls end.
      *
-     * @param maxFlying the most calls of one backlog in flight, below the limit at which the node refuses them
-     * @param freePlaces takes the number of sends in flight, and returns how many more calls the node accepts
-     * @param begin passes a call on to its service
+     * @param maxFlying the most calls that one backlog may have in flight; below the limit at which the node refuses
+     *     calls
+     * @param freePlaces is given the number of sends in flight, and returns how many more calls the node accepts
+     * @param begin starts a call by passing it to its service
      */
     public Entrance(int maxFlying, IntUnaryOperator freePlaces, Outputs outputs, Consumer<Call> begin) {
         this.maxFlying = maxFlying;
@@ -190,12 +229,15 @@ public final class Entrance implements Outputs.Progress {
         this.begin = begin;
     }
 
-    /** Sets the time of the node's present step. */
+    /** Sets the current time, which the other methods use. The node calls this before it processes an input. */
     public void at(long time) {
         now = time;
     }
 
-    /** Begins a call, or lets it wait. A call that a member makes for a client has passed that client's entrance. */
+    /**
+     * Starts a call, queues it, or refuses it. A call that a member makes for a client (it has a negative id) starts
+     * immediately, because it has already passed that client's entrance.
+     */
     public void enter(Call call) {
         outputs.called();
         boolean isOfLoad = CallKind.isOfLoad(call);
@@ -237,8 +279,8 @@ public final class Entrance implements Outputs.Progress {
     }
 
     /**
-     * Returns why a new call would be refused at once. Its caller's thread asks first, because a loop can make calls
-     * faster than the node's thread can refuse them.
+     * Returns the refusal that a new call would get on arrival, or empty if it would be accepted. The caller's thread
+     * checks this first, because an application can make calls faster than the node's thread can refuse them.
      */
     public Optional<Refusal.Overloaded> refusal(Call call, long time) {
         Map<Subject, Long> closed = crowded;
@@ -284,7 +326,10 @@ public final class Entrance implements Outputs.Progress {
         return next.isEmpty() ? null : next.iterator().next();
     }
 
-    /** Cache keys that have calls in flight leave a quarter of the room to the others. */
+    /**
+     * Whether a call must wait because its cache key already has calls in flight and three quarters of the limit are in
+     * use. The last quarter is reserved for keys that have none in flight.
+     */
     private boolean hasItsShare(Entry entry) {
         return !entry.lane.key.isEmpty() && entry.lane.flying > 0 && 4L * entry.backlog.flying >= 3L * limit(entry);
     }
@@ -306,7 +351,7 @@ public final class Entrance implements Outputs.Progress {
         begin.accept(call);
     }
 
-    /** Returns false if the call wasn't waiting. */
+    /** Removes a call from its lane's waiting calls. Returns false if it wasn't waiting. */
     private boolean stopWaiting(Entry entry) {
         if (entry.timer == null) {
             return false;
@@ -317,7 +362,10 @@ public final class Entrance implements Outputs.Progress {
         return entry.lane.waiting.remove(entry);
     }
 
-    /** Gives a lane that has changed its turn, or forgets it. */
+    /**
+     * Updates the bookkeeping after a lane has changed: schedules the lane if it has waiting calls, and removes the
+     * lane and its backlog once they have no calls.
+     */
     private void update(Backlog backlog, Lane lane) {
         if (lane.waiting.isEmpty()) {
             backlog.ready.remove(lane);
@@ -364,13 +412,16 @@ public final class Entrance implements Outputs.Progress {
         leave(call, true);
     }
 
-    /** Frees the call's place meanwhile, because the function may be slow, or make calls itself. */
+    /**
+     * Stops counting a call as in flight while its application function runs, because the function may be slow or make
+     * calls itself.
+     */
     @Override
     public void computes(long call) {
         occupy(call, false);
     }
 
-    /** Notes that a call's function has returned. */
+    /** Counts a call as in flight again, because its application function has returned. */
     public void computed(long call) {
         occupy(call, true);
     }
@@ -408,11 +459,13 @@ public final class Entrance implements Outputs.Progress {
         if (isServed) {
             backlog.limit.served(entry.arrivedNanos, entry.begunNanos, now);
         }
-        // A load outlives its reader, whose timeout shows only as a miss that leaves no time for the load.
+        // A reader that times out during a cache load is not seen here, because the load continues without it. So count
+        // a read as timed out if it was answered with too little time left for a load.
         boolean isTimeout = isServed
                 ? backlog.hasLoads && left < now - entry.begunNanos
                 : left <= Math.min(DEADLINE_MARGIN_NANOS, entry.timeoutNanos() / 4);
-        // A crowd of waiting calls may be the very reason why the node has lost its lease.
+        // Timeouts while the node isn't serving normally say nothing about overload. They do count if very many calls
+        // are waiting, because those may be the reason why the node has lost its lease.
         boolean isCrowded = backlog.waiting >= CROWD;
         if (isTimeout && (isServing || isCrowded)) {
             backlog.limit.timedOut(entry.timeoutNanos(), entry.begunNanos, backlog.open, isCrowded, now);
@@ -420,9 +473,11 @@ public final class Entrance implements Outputs.Progress {
     }
 
     /**
-     * Begins or refuses the calls whose turn has come. Call it once in every turn.
+     * Starts the waiting calls for which there is room, and refuses those that are too late. Call this once in every
+     * iteration of the event loop.
      *
-     * @param isNodeServing false while the node is cut off or has no leader. Calls then wait until their deadlines
+     * @param isNodeServing false while the node is cut off or has no leader. No calls are shed then, so they wait until
+     *     their deadlines
      */
     public void advance(boolean isNodeServing) {
         isServing = isNodeServing;
@@ -440,7 +495,7 @@ public final class Entrance implements Outputs.Progress {
         report(TURN_REFUSALS);
     }
 
-    /** Looks at a backlog's next call, and returns whether it has begun. */
+    /** Tries to start a backlog's next waiting call, and returns whether it was started. */
     private boolean beginsNext(Backlog backlog) {
         due.remove(backlog);
         if (backlog.ready.isEmpty()) {
@@ -465,8 +520,10 @@ public final class Entrance implements Outputs.Progress {
     }
 
     /**
-     * Begins a key's further small writes too, if an import of mostly distinct keys puts its next turn far away. Among
-     * many busy keys, a few would take all the room, although a client sends the writes of a key one at a time.
+     * Starts further small writes of a key together with the one that has just started. This is done only during a bulk
+     * import of mostly distinct keys, where the key would otherwise wait for all other lanes between its writes. It is
+     * not done if many keys have several writes waiting: a few keys would then use up the limit, although a client
+     * sends the writes of one key only one at a time.
      */
     private void flyFollowers(Backlog backlog, Lane lane) {
         if (backlog.subject.kind != CallKind.WRITE
@@ -504,7 +561,7 @@ public final class Entrance implements Outputs.Progress {
         }
     }
 
-    /** Ends a call if it waits here. */
+    /** Cancels a call if it is still waiting here. Does nothing if it has already started. */
     public void cancel(long call) {
         Entry entry = entries.get(call);
         if (entry != null && entry.timer != null) {

@@ -1,2 +1,5 @@
-/** Admission control: decides when a call of this process begins, and refuses those that the cluster has no time for. */
+/**
+ * Admission control: decides when a call made in this process starts, and refuses calls that the cluster could not
+ * finish in time.
+ */
 package io.sinkron.node.entrance;
