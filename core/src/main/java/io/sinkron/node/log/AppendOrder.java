@@ -7,16 +7,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Repeats appends that have overtaken their predecessors, once the gap is closed. Otherwise the follower would
- * reject all entries in flight, and on a saturated link their retransmission would double its lag. Raft sees only
- * duplicated messages. Pure.
+ * Buffers {@code AppendEntries} messages that reach a follower out of order, and delivers them to Raft again once the
+ * missing entries have arrived. Otherwise the leader would have to resend all entries in flight, which on a saturated
+ * link would double the follower's lag. This is safe, because to Raft it only looks like a duplicated message. Uses no
+ * threads, clocks or I/O.
  */
 @NullMarked
 public final class AppendOrder {
-    /** Beyond this number, the farthest append is dropped, and the leader sends it again. */
+    /**
+     * The most messages that are buffered. Beyond that, the one with the highest index is dropped, and the leader
+     * resends it.
+     */
     private static final int MAX_APPENDS = 64;
 
-    /** By their previous index. They don't overlap, so the leader's window limits their size. */
+    /**
+     * The buffered messages, by {@code prevIndex}. They don't overlap, so the leader's limit on entries in flight also
+     * bounds their total size.
+     */
     private final NavigableMap<Long, AppendEntries> early = new TreeMap<>();
 
     /**
@@ -29,7 +36,7 @@ public final class AppendOrder {
         if (append.entries().isEmpty()) {
             return Optional.empty();
         }
-        // The same term implies the same sender.
+        // A term has only one leader, so there is no need to compare the senders as well.
         early.values()
                 .removeIf(
                         kept -> kept.term() != append.term() || kept.prevIndex() < lastIndex || overlap(kept, append));

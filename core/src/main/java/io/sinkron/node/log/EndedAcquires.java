@@ -4,8 +4,9 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The call and the command's sequence of the acquires that ended last. They are kept in blocks of numbers: as
- * objects, they would be most of what a garbage collection has to copy.
+ * Maps the call ids of the most recently finished acquires to the sequence numbers of their commands, so that a late
+ * cancellation can still find its command. The pairs are stored in blocks of primitive arrays, because as separate
+ * objects they would be most of what the garbage collector has to copy.
  */
 @NullMarked
 final class EndedAcquires {
@@ -42,7 +43,7 @@ final class EndedAcquires {
         last.highest = Math.max(last.highest, call);
     }
 
-    /** Forgets a call and returns its sequence; 0 if it is unknown. */
+    /** Removes a call, and returns the sequence number of its command, or 0 if the call is unknown. */
     long remove(long call) {
         for (Block block : blocks) {
             int size = block.lowest <= call && call <= block.highest ? block.size : 0;

@@ -17,10 +17,11 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Chooses the commands that become lean entries ({@link Raft#proposeLean}), and tells Raft which nodes wait for them.
+ * Chooses which commands are appended as <em>lean</em> entries ({@link Raft#proposeLean}), and tells Raft which nodes
+ * wait for each. To save messages, the leader announces the commit of a lean entry immediately only to those nodes.
  *
- * <p>Other nodes apply a lean entry up to 10 ms late. So only frequent commands are lean, of which it is known who waits
- * for them. Pure.
+ * <p>The other nodes apply a lean entry up to 10 ms late. A command is therefore lean only if it is of a frequent kind,
+ * and it is known which nodes wait for it. Uses no threads, clocks or I/O.
  */
 @NullMarked
 public final class LeanCommands {
@@ -36,7 +37,8 @@ public final class LeanCommands {
     /**
      * Proposes a command at the leader.
      *
-     * @param sender the member that waits for its answer: the origin, or the member of a client
+     * @param sender the member that waits for the answer: the one that issued the command, or that forwarded it for a
+     *     client
      */
     Proposed propose(NodeId sender, CommandBody body, Bytes encoded, long stampMillis, long now) {
         boolean isOfLock = body instanceof LockCommand.Acquire
@@ -57,8 +59,9 @@ public final class LeanCommands {
     }
 
     /**
-     * Whether this node has applied the command, and still has its answer. An acquire that was cancelled before it
-     * arrived has an answer too, but its origin gets that answer only when the acquire is applied.
+     * Whether this node has applied the command and still remembers its answer. An acquire whose cancellation arrived
+     * first doesn't count. It has an answer already, but its sender receives that answer only when the acquire itself
+     * is applied.
      */
     boolean isApplied(CommandId command) {
         Optional<Answer> answer = applier.state().answers().answer(command);
@@ -70,7 +73,10 @@ public final class LeanCommands {
         applying = command;
     }
 
-    /** Notes that the entry being applied has an outcome for this command, such as the grant for a waiting acquire. */
+    /**
+     * Records that the entry being applied also decides the given command, as when a release grants a waiting acquire.
+     * The node that issued that command is then told of the commit immediately.
+     */
     public void affects(CommandId command) {
         if (applying.isEmpty() || !applying.get().id().equals(command)) {
             raft.awaitedBy(command.origin(), applier.state().appliedIndex());

@@ -6,12 +6,15 @@ import org.jspecify.annotations.NullMarked;
 /** The purpose of a command, which decides where its answer goes. */
 @NullMarked
 public sealed interface Purpose {
-    /** A client's call. If it waits, the wait ends {@code waitNanos} after it began. */
+    /** A call of the application. If it has to wait for a lock, it waits for at most {@code waitNanos}. */
     record ClientCall(long call, long waitNanos) implements Purpose {}
 
-    /** A request to a store in the log. */
+    /** A request to the queues or cache entries that are stored in the log. The answer goes to the {@code asker}. */
     record StoreCall(Asker asker) implements Purpose {}
 
-    /** A task of the leader, or the end of a wait; its answer is not needed. */
+    /**
+     * An internal command whose answer is not needed, such as a session expiry or the cancellation of a wait. If
+     * {@code leaderOnly} is set, it is not passed on to another leader.
+     */
     record Housekeeping(boolean leaderOnly) implements Purpose {}
 }

@@ -6,28 +6,41 @@ import io.sinkron.common.Command.CommandId;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
-/** The destination of commands at present. */
+/**
+ * The path by which a node's commands reach the replicated log: through Raft at a member, and through the connection to
+ * its member at a client.
+ */
 @NullMarked
 public interface Route {
     /**
-     * Proposes a command here if this node leads. Returns whether the log accepted it; empty if another node leads.
+     * Proposes a command if this node can do so itself, as the leader or as a connected client. Returns whether the
+     * command was accepted, or empty if this node can't propose it at present.
      */
     Optional<Boolean> proposeHere(Bytes command, long now);
 
-    /** Returns the place of the command that {@link #proposeHere} has just accepted, for {@link #isUnderWay}. */
+    /**
+     * Returns the position of the command that {@link #proposeHere} has just accepted, such as its log index. The
+     * caller passes it to {@link #isUnderWay} later.
+     */
     default long place(CommandId command) {
         return 0;
     }
 
-    /** Whether the command at this place is only slow, so that a repetition would fill the links for nothing. */
+    /**
+     * Whether the command at this {@link #place} is still making progress, so that resending it would only waste
+     * bandwidth.
+     */
     default boolean isUnderWay(long place, long now) {
         return false;
     }
 
-    /** Returns the limit because of which the log has just refused a proposal. */
+    /** Returns the refusal for a proposal that the log has just rejected. It names the limit that was reached. */
     Refusal.Overloaded fullness();
 
-    /** Returns how many bytes the queues, and the cache, of this node may have on their way through the log. */
+    /**
+     * Returns how many bytes of commands this node's queues may have in flight to the log. The same limit applies
+     * separately to its cache.
+     */
     default long windowBytes() {
         return Long.MAX_VALUE;
     }

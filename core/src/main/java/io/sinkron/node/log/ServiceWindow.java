@@ -6,11 +6,13 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Limits the bytes that one service of a node has on their way through the log. Further commands wait here, in their
- * order. Otherwise a flood of one service would fill the link to the leader and the leader's uncommitted entries, where
- * the commands of the other services are dropped or wait behind it. The services bound their own open commands. Pure.
+ * Limits the bytes of commands that one service of a node (its queues or its cache) has in flight to the log. Further
+ * commands wait here in FIFO order. Without this limit, a flood from one service would fill the link to the leader and
+ * the leader's buffer of uncommitted entries, and the commands of other services would be delayed or dropped. The
+ * waiting commands need no limit here, because each service bounds its own open commands. Uses no threads, clocks or
+ * I/O.
  *
- * @param <T> an open command
+ * @param <T> the type of an open command
  */
 @NullMarked
 final class ServiceWindow<T> {
@@ -19,13 +21,13 @@ final class ServiceWindow<T> {
     private final long maxBytes;
     private long bytes;
 
-    /** @param maxBytes the window's size. A longer command passes alone */
+    /** @param maxBytes the limit of bytes in flight. A larger command is admitted when no other is in flight */
     ServiceWindow(long maxBytes, ToIntFunction<T> size) {
         this.maxBytes = maxBytes;
         this.size = size;
     }
 
-    /** Takes a command, which waits for {@link #admit}. */
+    /** Queues a command until {@link #admit} finds room for it. */
     void add(T command) {
         waiting.add(command);
     }
@@ -35,7 +37,7 @@ final class ServiceWindow<T> {
         return !waiting.isEmpty() && (bytes == 0 || bytes + size.applyAsInt(waiting.getFirst()) <= maxBytes);
     }
 
-    /** Lets the waiting commands in that fit. */
+    /** Passes waiting commands to {@code send}, in order, as long as they fit into the limit. */
     void admit(Consumer<T> send) {
         while (hasRoom()) {
             T next = waiting.removeFirst();
@@ -44,7 +46,7 @@ final class ServiceWindow<T> {
         }
     }
 
-    /** Frees the room of a command that was let in and has ended. */
+    /** Stops counting the bytes of an admitted command, because it has ended. */
     void ended(T command) {
         bytes -= size.applyAsInt(command);
     }

@@ -11,7 +11,11 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
-/** The calls that wait for a snapshot. They need no timer, as the lease causes several turns a second. Pure. */
+/**
+ * Holds the calls that are waiting for a snapshot to be written, as for a backup. Their deadlines need no timer,
+ * because lease renewals wake the event loop several times a second, and it calls {@link #answer} each time. Uses no
+ * threads, clocks or I/O.
+ */
 @NullMarked
 public final class SnapshotCalls {
     private static final int MAX_WAITING = 16;
@@ -26,7 +30,10 @@ public final class SnapshotCalls {
         this.outputs = outputs;
     }
 
-    /** Takes a call, which needs a snapshot at this index or a later one. */
+    /**
+     * Registers a call that needs a snapshot at this log index or a later one. Refuses it if too many calls are
+     * waiting.
+     */
     public void call(Call.TakeSnapshot call, long index) {
         if (waiting.size() == MAX_WAITING) {
             outputs.complete(call.id(), new Refusal.Overloaded("backups", MAX_WAITING));
@@ -35,7 +42,10 @@ public final class SnapshotCalls {
         }
     }
 
-    /** Ends the calls that the latest snapshot serves, and those at their deadline. Returns whether others remain. */
+    /**
+     * Completes the calls for which the latest snapshot is recent enough, and fails those whose deadline has passed.
+     * Returns whether any calls are still waiting.
+     */
     public boolean answer(Optional<StoredSnapshot> latest, long now) {
         if (waiting.isEmpty()) {
             return false;

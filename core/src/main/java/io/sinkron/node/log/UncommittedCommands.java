@@ -7,12 +7,13 @@ import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The commands that this leader has appended in its term and not yet committed. Their origins repeat them while commits
- * are slow. Appending each repetition would be safe, but could make the backlog grow faster than it drains. Pure.
+ * Remembers the commands that this leader has appended in its term and not yet committed, so that it can ignore
+ * duplicates. Nodes resend their commands while commits are slow. Appending each duplicate would be safe, but could
+ * make the backlog grow faster than it drains. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class UncommittedCommands {
-    /** Further commands are not remembered, so their repetitions are appended. */
+    /** The most commands that are remembered. Duplicates of any further commands are appended to the log again. */
     private static final int MAX_COMMANDS = 16_384;
 
     /** The index of each command, in the order of the log. */

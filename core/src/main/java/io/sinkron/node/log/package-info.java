@@ -1,4 +1,5 @@
 /**
- * A node's use of the log: proposes commands exactly once, applies entries, reads by index and takes snapshots.
+ * Connects a node to the replicated log: proposes commands so that each takes effect once, applies committed entries,
+ * serves linearizable reads, and takes snapshots.
  */
 package io.sinkron.node.log;
