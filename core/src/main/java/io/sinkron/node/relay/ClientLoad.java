@@ -7,10 +7,13 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Counts the open calls and commands of a member's clients. They stay below the member's own limits, so its own calls
- * go on. When they come near a total, only clients that have more than an even share are refused. Commands have their
- * own total, so that floods of sends keep no lock from being taken or released. So have receives, which wait for long
- * and must leave room for sends and acknowledgements. Pure.
+ * Limits the open calls and commands of a member's clients. The totals stay below the member's own limits, so that the
+ * member can still make its own calls. When a total gets close to its limit, only the clients that have more than an
+ * equal share are refused.
+ *
+ * <p>Commands have a separate total, so that a flood of sends can't keep a lock from being acquired or released.
+ * Receives have one too, because they wait for a long time and must leave room for sends and acknowledgements. Uses no
+ * threads, clocks or I/O.
  */
 @NullMarked
 final class ClientLoad {
@@ -18,7 +21,10 @@ final class ClientLoad {
     private static final int CLIENT_LISTINGS = 2 * ClientLimits.OPEN_LISTINGS;
     private static final long CLIENT_BYTES = 2L * ClientLimits.OPEN_BYTES;
 
-    /** The totals from which each client keeps to its share of {@link #SHARED_CALLS} and {@link #SHARED_BYTES}. */
+    /**
+     * Once all clients together have this many calls, or {@link #BUSY_BYTES} bytes, open, each is limited to an equal
+     * share of {@link #SHARED_CALLS} or {@link #SHARED_BYTES}.
+     */
     private static final int BUSY_CALLS = 32_768;
 
     private static final long BUSY_BYTES = 64 << 20;
@@ -30,7 +36,7 @@ final class ClientLoad {
     private final Total commands = new Total();
     private int clients;
 
-    /** What all clients have open of one kind. */
+    /** The number and size of the open requests of one kind, summed over all clients. */
     private final class Total {
         int count;
         long bytes;
@@ -61,7 +67,10 @@ final class ClientLoad {
         clients = count;
     }
 
-    /** Returns why a client may not open this request; empty if it may. No load of others keeps a keepalive out. */
+    /**
+     * Returns the refusal if a client has too much open to make this request, and otherwise empty. Keepalives have a
+     * higher limit, so that the load of other clients doesn't make a session expire.
+     */
     Optional<Refusal> refusal(ServedClient client, ClientRequest request) {
         if (request.isListing() && client.listings >= CLIENT_LISTINGS) {
             return Optional.of(new Refusal.Overloaded("open listings of a client", CLIENT_LISTINGS));
@@ -88,7 +97,7 @@ final class ClientLoad {
         return Optional.empty();
     }
 
-    /** Whether a further command of a client may be passed on. */
+    /** Whether a client is within its limits, so that another of its commands may be forwarded to the leader. */
     boolean mayPropose(ServedClient client) {
         return client.proposed.size() < commands.allowedCount() && client.commandBytes < commands.allowedBytes();
     }
@@ -101,7 +110,10 @@ final class ClientLoad {
         count(call, -1);
     }
 
-    /** The size of a receive has a small bound, so the number of receives bounds their bytes. */
+    /**
+     * Adds a call to the totals, or subtracts it. The bytes of receives aren't counted, because each receive is small
+     * and their number is limited.
+     */
     private void count(ServedClient.OpenCall call, int sign) {
         if (call.isReceive()) {
             receives.add(sign, 0);

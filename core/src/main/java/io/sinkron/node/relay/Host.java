@@ -9,33 +9,39 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
-/** The member, as the parts that serve its clients use it. */
+/** The operations that the classes in this package need from the member on which they serve clients. */
 @NullMarked
 public interface Host {
     /** Returns the replicated state, as far as it is applied. */
     ReplicatedState state();
 
-    /** Returns the members of the group, those that are being added included. */
+    /** Returns the cluster's members, including those that are being added. */
     Set<NodeId> members();
 
     /** Returns the member's estimate of the cluster time. */
     long clusterMillis();
 
-    /** Returns why the member takes no clients until further notice; empty if it takes them. */
+    /** Returns why the member can't serve clients at present, for example because it is stopping; empty if it can. */
     Optional<String> objection();
 
-    /** Passes a command to the leader, once. */
+    /** Forwards a command to the leader, without retrying if it is lost. */
     void propose(Bytes command);
 
-    /** Makes a call. Its id is negative, so that {@code Outputs.Clients.completed} gets the answer. */
+    /**
+     * Makes a call on behalf of a client. Its id must be negative, which routes the answer to
+     * {@code Outputs.Clients.completed}.
+     */
     void call(Call call);
 
-    /** Returns the cache's side of the clients. */
+    /** Returns the component that serves the clients' cache calls, and tracks the copies that they hold. */
     Lender lender();
 
-    /** Ends the wait of a call. */
+    /** Cancels a call if it is waiting, as a receive does for messages. */
     void cancel(long call);
 
-    /** See {@link io.sinkron.machine.queue.QueueBroker#confirm}. */
+    /**
+     * Reports that the member no longer waits for a client to confirm a call's answer: see
+     * {@link io.sinkron.machine.queue.QueueBroker#confirm}.
+     */
     void confirm(long call, boolean hasArrived);
 }

@@ -1,2 +1,2 @@
-/** A member's side of its clients: their connections, and the commands and calls that it passes on for them. */
+/** The member's side of the client protocol: manages client connections, and relays the clients' commands and calls. */
 package io.sinkron.node.relay;
