@@ -12,7 +12,10 @@ import io.sinkron.wire.WireReader;
 import io.sinkron.wire.WireWriter;
 import org.jspecify.annotations.NullMarked;
 
-/** Converts the cluster's settings for the membership and for the lock table. */
+/**
+ * Converts the cluster's settings into the lock table's limits, and to and from the bytes that carry a new cluster's
+ * initial settings in its Raft membership.
+ */
 @NullMarked
 public final class SharedSettings {
     private SharedSettings() {}
@@ -30,7 +33,10 @@ public final class SharedSettings {
     /** The settings and the feature level with which a cluster begins. */
     public record Founding(Settings settings, int level) {}
 
-    /** Returns the settings of a membership. A level above the first follows them. */
+    /**
+     * Encodes the initial settings. The feature level is appended only if it is above 1, so that level 1 keeps its
+     * format.
+     */
     public static Bytes encode(Settings settings, int level) {
         WireWriter out = new WireWriter(256);
         ClusterWire.writeSettings(out, settings);
@@ -41,9 +47,9 @@ public final class SharedSettings {
     }
 
     /**
-     * Returns the settings of a membership.
+     * Decodes the result of {@link #encode}. Empty bytes mean the default settings at feature level 1.
      *
-     * @throws InvariantViolation if this release doesn't know them
+     * @throws InvariantViolation if this release can't read the settings
      */
     public static Founding decode(Bytes bytes) {
         if (bytes.isEmpty()) {

@@ -3,7 +3,7 @@ package io.sinkron.node.state;
 import io.sinkron.spi.SnapshotStep;
 import org.jspecify.annotations.NullMarked;
 
-/** The result of a {@link SnapshotTask}, for the node, which owns it from then on. */
+/** The result of a {@link SnapshotTask}. Once it has been passed to the node, only the node may use its contents. */
 @NullMarked
 public sealed interface SnapshotResult {
     /** A {@link SnapshotTask.Step} was performed. */
@@ -12,7 +12,7 @@ public sealed interface SnapshotResult {
     /** The snapshot can't be read. The node must stop, unless another snapshot has replaced this one. */
     record Unreadable(long index, String reason) implements SnapshotResult {}
 
-    /** A restored state. */
+    /** The replicated state that a {@link SnapshotTask.Restore} has read from a snapshot. */
     final class Restored implements SnapshotResult {
         private final ReplicatedState state;
         private final long index;
@@ -26,7 +26,7 @@ public sealed interface SnapshotResult {
             return state;
         }
 
-        /** The log index of the state. */
+        /** Returns the index of the last log entry that the restored state includes. */
         public long index() {
             return index;
         }

@@ -5,12 +5,12 @@ import io.sinkron.spi.StoredSnapshot;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Snapshot work that waits for a disk or takes seconds, and so can't run in a turn of the event loop. Tasks run in
- * the order in which the node returns them; {@code Input.SnapshotDone} brings each result.
+ * Snapshot work that waits for a disk or takes seconds, and so must run outside the event loop. Tasks run in the order
+ * in which the node issues them, and their results return to the node as {@code Input.SnapshotDone}.
  */
 @NullMarked
 public sealed interface SnapshotTask {
-    /** Returns the log index of the state, or 0 if it isn't known yet. */
+    /** Returns the index of the last log entry that the snapshot includes, or 0 if this task doesn't know it. */
     long index();
 
     /**
@@ -47,11 +47,12 @@ public sealed interface SnapshotTask {
         }
 
         /**
-         * Restores the state. Call it once.
+         * Reads the snapshot into a new replicated state. Call this only once.
          *
-         * @throws java.io.UncheckedIOException if the snapshot can't be read; the result is then
+         * @throws java.io.UncheckedIOException if the snapshot can't be read; the caller must then report
          *     {@link SnapshotResult.Unreadable}
-         * @throws io.sinkron.common.InvariantViolation if it is invalid or too large, and the node must stop
+         * @throws io.sinkron.common.InvariantViolation if the snapshot is invalid or too large, in which case the node
+         *     must stop
          */
         public SnapshotResult run() {
             return new SnapshotResult.Restored(StateLoader.restore(snapshot, heapBytes));

@@ -8,45 +8,46 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Limits the size of the replicated state to the room of its smallest member. Each member reports its room through the
- * log, so all replicas refuse the same commands although their heaps and disks differ. A member that is down counts as
- * long as it belongs to the group, because it must be able to return.
+ * Limits the size of the replicated state to what the member with the least heap or disk space can hold. Each member
+ * reports its budget through the log, so all replicas refuse the same commands although their heaps and disks differ. A
+ * member that is down counts as long as it belongs to the cluster, because it must be able to return. As the state
+ * grows, more is refused:
  *
  * <pre>
  *   0 ───────────────────────────── {@link #dataBytes} ──────────── {@link #heapBytes}
- *   everything goes                 no messages, no queues,         no sessions and locks
- *                                   no longer cache values          either
+ *   nothing is refused              refused: new messages, queues,  also refused: new
+ *                                   and growth of cache values      sessions and locks
  * </pre>
  *
- * <p>Commands that remove data are never refused. The range between the two limits is reserved for consumers: a backlog
- * can't use it, so there is always room for the sessions and locks that its consumers need. A disk that other programs
- * have filled also stops messages and cache values, but not sessions and locks, because they are small. A part of the
- * replicated state: deterministic.
+ * <p>Commands that remove data are never refused. The range between the two limits is reserved for sessions and locks,
+ * so that consumers can still work off a backlog of messages that has filled the state. A disk that other programs have
+ * filled also stops messages and cache values, but not sessions and locks, because they are small. This class is part
+ * of the replicated state, and so must be deterministic.
  */
 @NullMarked
 public final class StateBudget {
-    /** How the message of {@link #tooSmall} begins. */
+    /** The prefix of the message that {@link #tooSmall} returns. */
     public static final String TOO_SMALL = "the cluster's replicated state occupies ";
 
     /** The limit while no member has reported one. */
     static final long UNBOUNDED = Long.MAX_VALUE;
 
-    /** One part in this many of the heap budget is the reserve. */
+    /** The fraction of the heap budget that is reserved for sessions and locks is 1/{@code RESERVE_PART}. */
     private static final int RESERVE_PART = 16;
 
-    /** Deduplication ids and idempotency keys may take one part in this many of the budget. */
+    /** Deduplication ids and idempotency keys may use 1/{@code ID_PART} of the budget. */
     private static final int ID_PART = 3;
 
     private static final int OVERDRAFT_PART = 4;
 
     /**
-     * The room that one member has.
+     * The budget of one member.
      *
-     * @param heapBytes the part of its heap for the state
+     * @param heapBytes how much of its heap the state may use
      * @param diskBytes the largest state that its disk can hold, at most {@code heapBytes}
      */
     public record MemberBudget(long heapBytes, long diskBytes) {
-        /** The room of a member that has reported nothing. */
+        /** The budget of a member that has not reported one: unlimited. */
         public static final MemberBudget ANY = new MemberBudget(UNBOUNDED, UNBOUNDED);
     }
 
@@ -62,15 +63,15 @@ public final class StateBudget {
     }
 
     /**
-     * Whether a member with this heap can't hold a state of this size. Commands that are never refused may push the
-     * state slightly over the budget, and the smallest member holds that as well. So a heap is too small only if it
-     * would also lower the budget.
+     * Whether a member with this heap budget can't hold a state of this size. Commands that are never refused may push
+     * the state slightly over the cluster's budget, which even the smallest member tolerates. A heap is therefore too
+     * small only if it is below both the state's size and the cluster's current heap budget.
      */
     public boolean isTooSmall(long memberHeapBytes, long stateBytes) {
         return memberHeapBytes < stateBytes && memberHeapBytes < heapBytes;
     }
 
-    /** Sets the room of a member. */
+    /** Records the budget that a member has reported. */
     public void put(NodeId member, MemberBudget room) {
         members.put(member, room);
         count();
@@ -92,34 +93,35 @@ public final class StateBudget {
         }
     }
 
-    /** Returns the members' reports. */
+    /** Returns the budget that each member has reported. */
     public SortedMap<NodeId, MemberBudget> members() {
         return Collections.unmodifiableSortedMap(members);
     }
 
-    /** Returns the budget as users see it: the smallest room of all heaps and disks. */
+    /** Returns the budget that is shown to users: the smallest of all members' heap and disk budgets. */
     public long bytes() {
         return Math.min(heapBytes, diskBytes);
     }
 
     /**
-     * Returns the most bytes of deduplication ids and idempotency keys.
+     * Returns how many bytes deduplication ids and idempotency keys may use.
      *
-     * @param hasRoom whether the state is below its budget. Only then do disks count, so that a disk that is full
-     *     for a while doesn't cost all ids
+     * @param hasRoom whether the state is below its budget. Only then is the disk budget taken into account, so that a
+     *     temporarily full disk doesn't cause all ids to be dropped
      */
     long idBytes(boolean hasRoom) {
         return (hasRoom ? bytes() : heapBytes) / ID_PART;
     }
 
-    /** Returns the size from which on sessions and locks are refused. */
+    /** Returns the size of the state at which new sessions and locks are refused. */
     public long heapBytes() {
         return heapBytes;
     }
 
     /**
-     * Returns by how much messages and data may exceed their limit while loaded values are being evicted for them. A
-     * heap has that room for a moment; a disk that sets the budget may not.
+     * Returns how many bytes of loaded cache values are not counted towards {@link #dataBytes}, because they can be
+     * evicted to make room. A heap can take that excess briefly, but a disk may not, so this is 0 if a disk sets the
+     * budget.
      */
     long overdraftBytes() {
         return diskBytes < heapBytes ? 0 : heapBytes / OVERDRAFT_PART;
@@ -130,7 +132,7 @@ public final class StateBudget {
         return heapBytes / RESERVE_PART;
     }
 
-    /** Returns the size from which on messages, queues and cache values are refused. */
+    /** Returns the size of the state at which new messages, queues and cache values are refused. */
     public long dataBytes() {
         return heapBytes == UNBOUNDED ? diskBytes : Math.min(diskBytes, heapBytes - reserveBytes());
     }

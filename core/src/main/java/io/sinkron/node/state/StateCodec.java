@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
-/** Encodes and decodes the parts of the replicated state: commands and their answers. */
+/**
+ * Decodes the commands in log entries, and encodes and decodes two parts of a snapshot: the remembered answers to
+ * commands, and a move between stores that is in progress.
+ */
 @NullMarked
 public final class StateCodec {
     private StateCodec() {}
@@ -68,10 +71,10 @@ public final class StateCodec {
     }
 
     /**
-     * Returns the command of an entry.
+     * Returns the command in a log entry, or empty if the entry is of another kind.
      *
-     * @throws InvariantViolation if this release doesn't know it. A node that skipped it would have another state
-     *     than the others from then on
+     * @throws InvariantViolation if this release doesn't know the command. The node must stop, because skipping the
+     *     command would make its state differ from that of the other members
      */
     public static Optional<Command> command(LogEntry entry) {
         if (entry.kind() != LogEntry.Kind.COMMAND) {

@@ -24,18 +24,22 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Restores a replicated state from the bytes of a {@link StateImage}, which may come in pieces of any size. Each
- * record goes straight into the new tables; only the current block is kept in memory. Not thread-safe.
+ * Restores a replicated state from a snapshot that {@link StateImage} has written. A snapshot is a sequence of
+ * length-prefixed blocks of records, and its first record is the <em>head</em>. The bytes may arrive in pieces of any
+ * size. Each record goes straight into the new tables, so only the current block is buffered. Not thread-safe.
  */
 @NullMarked
 public final class StateLoader {
-    /** Every record is far smaller than this, and a block ends with the record that fills it. */
+    /**
+     * A sanity limit for the length of a block. Valid blocks are far smaller, because a block ends with the record that
+     * fills it, and no record comes near this size.
+     */
     private static final long MAX_BLOCK_BYTES = 1L << 30;
 
-    /** A snapshot may exceed any node's budget by one part in this many and is still loaded. */
+    /** A snapshot that exceeds this node's budget by at most 1/{@code LOADED_PART} is always loaded. */
     private static final int LOADED_PART = 4;
 
-    /** Null until the head was read, like the state. The state's tables are filled from then on. */
+    /** Fills the lock table. Like {@link #state}, it is null until the head has been read. */
     @SuppressWarnings("NullAway.Init")
     private LockLoader locks;
 
@@ -44,23 +48,23 @@ public final class StateLoader {
 
     private long count;
     private boolean isComplete;
-    /** Unread bytes: the beginning of a block. */
+    /** Buffers the bytes of an incomplete block until the rest arrives. */
     private byte[] waiting = new byte[4 * StateImage.MAX_SLICE_BYTES];
 
     private int size;
 
-    /** Restores the state of a snapshot of any size. */
+    /** Restores the state of a snapshot without checking its size against a budget. */
     public static ReplicatedState restore(StoredSnapshot snapshot) {
         return restore(snapshot, StateBudget.UNBOUNDED);
     }
 
     /**
-     * Restores the state of a snapshot. Waits for the disk.
+     * Restores the state of a snapshot. Blocks while it reads from the disk.
      *
-     * @param heapBytes this node's heap for the state
-     * @throws java.io.UncheckedIOException if the disk can't read it
-     * @throws InvariantViolation if it is too large for that heap; or if the content is invalid or of another index.
-     *     Its checksum was right, so it was written wrongly
+     * @param heapBytes how much of this node's heap the state may use
+     * @throws java.io.UncheckedIOException if the snapshot can't be read from the disk
+     * @throws InvariantViolation if the snapshot is too large for that heap, or if its content is invalid or has the
+     *     wrong log index. The checksum was correct, so invalid content must have been written that way
      */
     public static ReplicatedState restore(StoredSnapshot snapshot, long heapBytes) {
         try {
@@ -81,9 +85,10 @@ public final class StateLoader {
     }
 
     /**
-     * Refuses a snapshot that is far too large as soon as its head is known, with a message that names the sizes,
-     * instead of an OutOfMemoryError. A heap that doesn't lower the snapshot's budget has held that state, or could
-     * have. {@link StateBudget} judges the other cases once this node has reported its budget.
+     * Refuses a snapshot that is far too large for this node as soon as its head has been read, with a message that
+     * names the sizes instead of an OutOfMemoryError. It is not refused if this node's budget is at least the one
+     * recorded in the snapshot, because the cluster has then held the state within such a budget. {@link StateBudget}
+     * checks smaller excesses later, when this node reports its budget.
      */
     private void requireMemory(long snapshotBytes, long heapBytes) {
         boolean isLarge = snapshotBytes - heapBytes > heapBytes / LOADED_PART;
@@ -93,9 +98,9 @@ public final class StateLoader {
     }
 
     /**
-     * Takes the next piece.
+     * Adds the next piece of the snapshot, and loads all blocks that are now complete.
      *
-     * @throws MalformedMessageException if this isn't an image, or one of another version
+     * @throws MalformedMessageException if the bytes are not a snapshot, or have an unsupported format version
      */
     public void add(Bytes piece) throws MalformedMessageException {
         if (waiting.length - size < piece.size()) {
@@ -204,9 +209,9 @@ public final class StateLoader {
     }
 
     /**
-     * Returns the state after the last piece.
+     * Returns the restored state. Call this after the last piece has been added.
      *
-     * @throws MalformedMessageException if the end is missing
+     * @throws MalformedMessageException if the snapshot is incomplete
      */
     public ReplicatedState state() throws MalformedMessageException {
         if (!isComplete || size > 0) {

@@ -11,10 +11,13 @@ import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
-/** Receives the effects that an applied command has at this node. */
+/**
+ * Is notified of what happens while the replicated state applies a command, so that this node can react, for example by
+ * completing a call.
+ */
 @NullMarked
 public interface StateSink {
-    /** Ignores everything: for entries that are applied a second time. */
+    /** A sink that ignores everything, for log entries that are applied a second time. */
     StateSink NOBODY = new StateSink() {
         @Override
         public void answered(CommandId id, Answer answer) {}
@@ -38,37 +41,37 @@ public interface StateSink {
         public void memberTooSmall(CommandId report, long budgetBytes, long stateBytes) {}
     };
 
-    /** A command has an answer, either at once or through a later command. */
+    /** A command has its answer, either from its own application or from a later command, as when a lock is granted. */
     void answered(CommandId id, Answer answer);
 
-    /** A command was applied and waits. */
+    /** A command was applied but has no answer yet, because it waits for a lock. */
     void waiting(CommandId id);
 
-    /** The view was prepared, or became active. */
+    /** A new view (the list of members that serve queues and caches) was prepared, or became active. */
     void viewChanged(View current, View active);
 
     /** A session was opened. */
     void sessionOpened(String session, long ttlMillis);
 
-    /** A session is over. */
+    /** A session was closed or has expired. */
     void sessionEnded(String session);
 
-    /** Follows {@link #sessionEnded}, and names the node at which the session was opened. */
+    /** Called after {@link #sessionEnded}, with the node that had opened the session. */
     default void sessionOfNodeEnded(String session, NodeId node) {}
 
-    /** A grant has ended without its holder. */
+    /** A lock was taken from its holder without the holder's request, as by a forced release. */
     default void grantRevoked(String session, CommandId grant) {}
 
-    /** Queues were changed without their owners. */
+    /** Queues were changed by a command that bypassed the members that own them, so the owners must catch up. */
     default void queuesChanged(QueueCommand.Direct command) {}
 
-    /** A lock was touched. */
+    /** The holders or waiters of a lock have changed; {@code what} names the change. */
     void lockChanged(String lock, LockOwner owner, String what);
 
-    /** The member that sent this report has less memory than the state occupies, and must stop. */
+    /** The member that sent the budget {@code report} has less heap than the state occupies, and must stop. */
     void memberTooSmall(CommandId report, long budgetBytes, long stateBytes);
 
-    /** Something has happened that operators should find in the log. */
+    /** An event has occurred that should be logged for operators. */
     default void noteworthy(NodeEvent event) {}
 
     /** A queue without a dead-letter queue has dropped messages, at this cluster time. */

@@ -16,13 +16,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The sessions that a leader has marked as silent, with the time that each has left. A leader answers a keepalive for a
- * marked session only after the log has confirmed it, which removes the mark. So the next leader knows that these
- * sessions were silent, and doesn't give them their time to live again. Part of the replicated state, from feature level
- * 3 on.
+ * The sessions that a leader has <em>marked</em> because they sent no keepalives, with the time that each has left. A
+ * new leader restarts the time to live of all other sessions, but not of these, so a dead session expires even if
+ * leaders change often. That is safe because a leader answers a keepalive of a marked session only after a
+ * {@link ConfirmSessions} has removed the mark. Part of the replicated state from feature level 3 on.
  *
- * <p>It also notes since which change of the leader each session was not reported as heard. That only tells a leader
- * when to mark, and no command depends on it. So it is in no snapshot, and replicas may differ in it.
+ * <p>The table also records since which term no leader has reported a keepalive of each session ({@link Silence}). That
+ * only tells a leader when to mark, and no command's result depends on it. It is therefore not in snapshots, and may
+ * differ between replicas.
  */
 @NullMarked
 public final class UnconfirmedSessions {
@@ -35,17 +36,25 @@ public final class UnconfirmedSessions {
     private long term;
     private long changes;
 
-    /** The silence that began with the last term, until a report has dated it. */
+    /**
+     * The silence that began with the latest term, as long as its start time is only an estimate. The term's first
+     * {@link ConfirmSessions} supplies the time.
+     */
     private Optional<Silence> undated = Optional.empty();
 
     /**
-     * The first term in which no leader has reported a session's keepalive.
+     * Says since when no leader has reported a keepalive of a session.
      *
-     * @param sinceMillis the cluster time of that term's first report, or else of the last command before that term
+     * @param term the first term without a report for the session
+     * @param sinceMillis the cluster time of that term's first {@link ConfirmSessions} or, if it had none, of the last
+     *     command before that term
      */
     public record Silence(long term, long sinceMillis) {}
 
-    /** Returns since when a session is silent; empty if it was opened or heard in the last term, or is unknown. */
+    /**
+     * Returns since when a session has been silent; empty if it was opened or reported in the latest term, or is
+     * unknown.
+     */
     public Optional<Silence> silence(String session) {
         return Optional.ofNullable(silences.get(session));
     }
@@ -55,25 +64,28 @@ public final class UnconfirmedSessions {
         return changes;
     }
 
-    /** Takes the first entry of a leader, which has heard none of the open sessions yet. */
+    /** Called for a new leader's first log entry. Every open session counts as silent until that leader reports it. */
     void termBegan(long itsTerm, long stampMillis, List<TimedSession> open) {
         Silence silence = new Silence(itsTerm, stampMillis);
         open.forEach(each -> silences.putIfAbsent(each.session(), silence));
         undated = Optional.of(silence);
     }
 
-    /** Returns the term of the last leader that has aged the sessions; 0 if none has. */
+    /** Returns the term of the last {@link AgeSessions} that was applied, or 0 if there was none. */
     public long term() {
         return term;
     }
 
-    /** Returns the time that a session had left at the last {@link AgeSessions}; empty if it is confirmed or unknown. */
+    /** Returns the time that a marked session had left at the last {@link AgeSessions}; empty if it is not marked. */
     public OptionalLong leftMillis(String session) {
         Long left = leftMillis.get(session);
         return left == null ? OptionalLong.empty() : OptionalLong.of(left);
     }
 
-    /** Makes all open sessions unconfirmed. A repetition in the same term has no effect. */
+    /**
+     * Marks all open sessions, and reduces the time left of those that were already marked. A second command of the
+     * same term has no effect.
+     */
     void age(AgeSessions command, List<TimedSession> open) {
         if (command.term() != term) {
             term = command.term();
@@ -102,12 +114,12 @@ public final class UnconfirmedSessions {
         silences.remove(session);
     }
 
-    /** Returns the content as an immutable value, for checks. */
+    /** Returns a copy of the replicated content, so that checks can compare replicas. */
     List<Object> content() {
         return List.of(term, new TreeMap<>(leftMillis));
     }
 
-    /** Writes the table as records of this type, and runs {@code written} after each. */
+    /** Writes the marks as snapshot records of the given type, and runs {@code written} after each record. */
     void write(WireWriter out, int type, Runnable written) {
         Iterator<Map.Entry<String, Long>> sessions = leftMillis.entrySet().iterator();
         for (int left = leftMillis.size(); term != 0 && left >= 0; left -= SESSIONS_A_RECORD) {
@@ -121,7 +133,7 @@ public final class UnconfirmedSessions {
         }
     }
 
-    /** Reads one record after its type. */
+    /** Loads one snapshot record, whose type byte the caller has already read. */
     void load(WireReader in) throws MalformedMessageException {
         term = in.varint("term", 1, Long.MAX_VALUE);
         for (int count = in.count(2); count > 0; count--) {
