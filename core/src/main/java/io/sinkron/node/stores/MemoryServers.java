@@ -10,12 +10,14 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Detects that another server answers for the external main memory. That server may lack the last acknowledged
- * writes. Then a key has an older version there, and the next write would reuse the version of a lost value.
+ * Detects a failover or restart of the external store that holds the cache's entries (<em>main memory</em>). The new
+ * server may lack the last acknowledged writes. A key would then have an older version there, and its next write would
+ * reuse the version of a lost value.
  *
- * <p>So the cluster begins a view with the same members. Every node drops what it has read from main memory, and
- * versions in the new view are above all earlier ones. Until that view is active, this node ignores values read
- * from the new server. Pure.
+ * <p>To prevent that, the cluster <em>renews</em> its view: it starts a new view (the numbered list of serving members)
+ * with the same members. Every node then drops what it has read from main memory, and all versions in the new view are
+ * above the earlier ones. Until that view is active, this node ignores values read from the new server. Uses no
+ * threads, clocks or I/O.
  */
 @NullMarked
 public final class MemoryServers {
@@ -24,7 +26,7 @@ public final class MemoryServers {
     private String server = "";
     private View last = View.EMPTY;
 
-    /** The newest view that has the same members as the view before it. */
+    /** The epoch (number) of the latest view that has the same members as the view before it. */
     private long renewedEpoch;
 
     /** The epoch of the newest view when the server changed; 0 if it never has. */
@@ -32,14 +34,14 @@ public final class MemoryServers {
 
     private long proposedNanos;
 
-    /** Sets the server that this node begins with. */
+    /** Sets the server that the store is using when this node starts. */
     public void begin(String name) {
         server = name;
     }
 
     /**
-     * Takes a view that is prepared or active. Returns whether it is new and has the same members as the one
-     * before, so that everything read from main memory must be dropped.
+     * Records a view that was prepared or activated. Returns whether it is a renewal, that is, a new view with the same
+     * members as the one before. The caller must then drop everything that it has read from main memory.
      */
     boolean isRenewal(View view) {
         boolean isRenewal = view.epoch() > last.epoch() && view.members().equals(last.members());
@@ -48,7 +50,7 @@ public final class MemoryServers {
         return isRenewal;
     }
 
-    /** Notes the server that has answered. */
+    /** Records which server has given an answer. If it is not the same as before, the view must be renewed. */
     public void answered(String from, ViewTable view) {
         if (!from.equals(server)) {
             // planted: store-02
@@ -59,14 +61,16 @@ public final class MemoryServers {
     }
 
     /**
-     * Whether these answers can't be used yet. Only reads are affected, because they determine the next version;
-     * completed writes stay valid.
+     * Whether these answers must be discarded because the server has changed and the renewed view isn't active yet.
+     * Only reads are affected, because they determine a key's next version; completed writes stay valid.
      */
     boolean isTooEarly(List<MemoryAnswer> answers, ViewTable view) {
         return isWaiting(view) && answers.stream().anyMatch(MemoryAnswer.Fetched.class::isInstance);
     }
 
-    /** Whether the next view must still begin, because the store may lack writes of this one. */
+    /**
+     * Whether the server has changed and the view has not been renewed since, so that the store may lack some writes.
+     */
     boolean mustRenew() {
         return lastEpoch > 0 && renewedEpoch <= lastEpoch;
     }
@@ -75,7 +79,10 @@ public final class MemoryServers {
         return lastEpoch > 0 && (renewedEpoch <= lastEpoch || view.active().epoch() < renewedEpoch);
     }
 
-    /** Returns the command that begins the next view, if it is due. It then counts as proposed. */
+    /**
+     * Returns the command that renews the view, if it is due. The caller must propose it, because it is recorded as
+     * proposed.
+     */
     public Optional<ClusterCommand> next(ViewTable view, long now) {
         boolean isProposed = proposedNanos != 0 && now - proposedNanos < REPEAT_NANOS;
         if (!isWaiting(view) || renewedEpoch > lastEpoch || isProposed) {

@@ -34,7 +34,11 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
-/** Runs the node's {@link QueueBroker}, and connects it to the queue store. Pure. */
+/**
+ * Runs the member's queue state machine, {@link QueueBroker}, and connects it to the other members and to the store
+ * that holds the messages. That store is either the replicated state or an external one, and the cluster can switch
+ * between the two, which is called a <em>move</em>. Uses no threads, clocks or I/O.
+ */
 @NullMarked
 final class QueueAdapter implements Service {
     private static final Setting PLACE = Setting.EXTERNAL_QUEUES;
@@ -45,13 +49,18 @@ final class QueueAdapter implements Service {
     private final Reads reads;
     private final Outputs outputs;
 
-    /** Dequeues that wait until their session is known to be alive. Never iterated. */
+    /**
+     * The ids of the dequeue calls that are waiting for {@link #checkSession} to look up their session. Never iterated.
+     */
     private final Set<Long> checking = new HashSet<>();
 
-    /** The operations that the present place of the queues is working on. Never iterated. */
+    /** The operations that were sent to the current store and are not yet answered. Never iterated. */
     private final Set<Long> atStore = new HashSet<>();
 
-    /** Operations that wait until the queues have moved. */
+    /**
+     * Operations that are held back while the queues move to another store, or while this node lacks the external
+     * store.
+     */
     private final List<QueueEffect.Store> heldBack = new ArrayList<>();
 
     private boolean isExternal;
@@ -84,8 +93,8 @@ final class QueueAdapter implements Service {
     }
 
     /**
-     * This node's copy of the lock table may lag behind the node that opened a consumer's session, so an unknown
-     * session is looked up with a linearizable read.
+     * Starts a queue call. If it is a dequeue for a session that this node doesn't know, a linearizable read comes
+     * first, because this node's state may lag behind that of the node that opened the session.
      */
     private void checkSession(Call.Queue call, long now) {
         if (!(call.request() instanceof QueueRequest.Dequeue dequeue)
@@ -112,7 +121,8 @@ final class QueueAdapter implements Service {
     private void begin(Call.Queue call, long now) {
         // planted: budget-02.2
         if (fullAt > 0 && call.isOnlyAdding()) {
-            // The log would refuse the request as well, but grow by it.
+            // The state is full. Refuse the call here, because the command would be refused too, but only after it had
+            // taken up space in the log.
             outputs.complete(call.id(), new QueueAnswer.StateFull(fullAt));
             return;
         }
@@ -140,7 +150,7 @@ final class QueueAdapter implements Service {
         return false;
     }
 
-    /** Ends the consumer of a session that is over. */
+    /** Tells the broker that a session has ended, so that it ends that consumer's receives and deliveries. */
     void consumerEnded(String session, long now) {
         broker.consumerEnded(session, new LockAnswer.SessionExpired(session), now);
     }
@@ -196,8 +206,8 @@ final class QueueAdapter implements Service {
     }
 
     /**
-     * Asks the external store for its queues if that is due, because queues that this node has come to own may have
-     * work due without any call.
+     * After a change of the serving members, lists the external store's queues so that the broker can adopt those that
+     * this node now owns. They may have work due, such as expired deliveries, even if no call arrives for them.
      */
     void adopt() {
         if (!mustAdopt || !isServing) {
@@ -291,8 +301,9 @@ final class QueueAdapter implements Service {
     }
 
     /**
-     * A nack is never refused, so a full backlog could grow by a long reason for each message and exhaust the heap. The
-     * reason is cut before it enters the log, so that members of every release apply the same command.
+     * Truncates the reason of a nack, for use while the state is over its budget. A nack is never refused, so a long
+     * reason for each message of a full backlog could exhaust the heap. The reason is cut before it enters the log, so
+     * that members of every release apply the same command.
      */
     private static QueueOp withShortReason(QueueOp operation) {
         if (operation instanceof QueueOp.Nack nack) {
@@ -303,8 +314,9 @@ final class QueueAdapter implements Service {
     }
 
     /**
-     * An answer of the external store counts only while this node serves, and while the queues are there. Operations of
-     * the old place were never acknowledged, so another node may have been told to ignore them.
+     * Passes a store's answer to the broker. A result from the external store counts only if this node still has its
+     * lease and the queues are still in that store. Otherwise the cluster may already have gone on without the
+     * operation, so it is reported as failed with an unknown outcome.
      */
     private void answered(long operation, boolean isOutside, Answer answer, long now) {
         boolean isCurrent = atStore.remove(operation) && isServing;

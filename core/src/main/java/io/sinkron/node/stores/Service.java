@@ -8,31 +8,36 @@ import io.sinkron.spi.Message;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A machine that serves its part of the ring and keeps its data in a store: the queues, or the cache. An implementation
- * turns its machine's effects into {@code NodeEffect}s and {@code StoreRequest}s. {@link Services} decides when it may
- * serve. Pure.
+ * The queues or the cache, as one member runs them. A service handles the queues or keys that the hash ring assigns to
+ * this member, and keeps their data in a store. The ring is derived from the <em>view</em>, the list of serving
+ * members; a new view is first <em>prepared</em>, and becomes <em>active</em> once all its members are ready.
+ *
+ * <p>An implementation wraps a state machine, and turns its effects into {@code NodeEffect}s and {@code StoreRequest}s.
+ * {@link Services} decides when it may serve. Uses no threads, clocks or I/O.
  */
 @NullMarked
 interface Service {
-    /** Takes a client's call; returns false if it is for another part of the node. */
+    /** Starts a call. Returns false if the call is not meant for this service. */
     boolean call(Call call, long now);
 
-    /** Cancels a call on behalf of its client; ignores the calls of others. */
+    /** Cancels a call at its caller's request. Does nothing if the call is not one of this service's. */
     void cancel(long call, long now);
 
-    /** Takes a message of a peer; returns false if it is for another part of the node. */
+    /** Processes a message from a peer. Returns false if the message is not meant for this service. */
     boolean receive(NodeId from, Message message, long now);
 
-    /** Takes the state's current view, which is prepared. */
+    /** Called when a new view has been prepared but is not active yet. The view is in {@code state}. */
     void viewPrepared(ReplicatedState state, long now);
 
-    /** Takes the state's active view; its ring routes from now on. */
+    /**
+     * Called when a view has become active. From then on, {@code ring} decides which member serves each queue or key.
+     */
     void viewActive(ReplicatedState state, Ring ring, long now);
 
-    /** Begins or stops serving. */
+    /** Starts or stops serving, as when the member gains or loses its lease. */
     void lease(boolean canServe, long now);
 
-    /** Takes the state at the end of a turn. */
+    /** Called with the current replicated state at the end of an iteration of the event loop. */
     void applied(ReplicatedState state);
 
     void tick(long now);
@@ -40,18 +45,20 @@ interface Service {
     /** Returns when {@link #tick} is next needed. */
     long deadline();
 
-    /** Performs the machine's effects; returns false if there were none. */
+    /** Performs the pending effects of the wrapped state machine. Returns false if there were none. */
     boolean perform(long now);
 
-    /** Takes no more calls, ends waits and saves what only this node has, because the node is about to stop. */
+    /**
+     * Prepares for the node's shutdown: refuses new calls, ends waiting calls, and saves data that only this node has.
+     */
     void close(long deadline, long now);
 
     /** Whether no operation is in progress, and the store has all writes of this node. */
     boolean isIdle();
 
-    /** Whether this node still needs another node that wants to stop. */
+    /** Whether this service still depends on the given node, which should then delay its shutdown. */
     boolean needs(NodeId node);
 
-    /** Ends open calls, because this node has left the group. */
+    /** Fails the open calls, because this node has been removed from the cluster. */
     void leave(long now);
 }

@@ -25,23 +25,25 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Moves the queues or the cache's main memory to an external store or back, as the leader, and proposes the end of the
- * move. It begins once every member has installed the view of the move. From then on no member uses either place until
- * the move is settled. A new leader or a new view starts the move again. Pure.
+ * Runs at the leader, and moves the queues or the cache's entries (<em>main memory</em>) from the replicated log to an
+ * external store, or back. A move comes with a new <em>view</em>, the list of serving members, which is numbered by its
+ * <em>epoch</em>. The work starts when every member has installed that view. From then on, no member uses either store
+ * until the leader <em>settles</em> the move as done or refused. A new leader or a new view restarts the move. Uses no
+ * threads, clocks or I/O.
  *
  * <pre>
- *   ChangeSetting ──▶ view prepared ──▶ all members have stopped ──▶ … ──▶ SettleMove: moved, or refused with the reason
+ *   ChangeSetting ──▶ view prepared ──▶ all members have installed it ──▶ steps below ──▶ SettleMove
  *
- *   queues:  list those of the external store
- *   memory:  fence both places ──▶ out only: delete what the store has and the log has not ──▶ copy
+ *   queues:  check that the external store has none
+ *   memory:  fence both stores ──▶ if moving out of the log, delete the external store's leftover keys ──▶ copy
  * </pre>
  *
- * <p>Queues are not copied, so they move only while there are none. {@link ReplicatedState} checks those in the log.
+ * <p>Queues are not copied, so they can move only while none exist. {@link ReplicatedState} checks that for the log.
  *
- * <p>The fence refuses late write-backs of earlier views, so the old place doesn't change while it is copied. Each
- * value keeps its version, and an old value never replaces a newer one, so a replaced leader that continues to copy
- * does no harm. For the same reason nothing is removed from the store: a deleted value gets a tombstone, whose version
- * is below that of any write that a node may still have to save.
+ * <p>The <em>fence</em> makes a store refuse late writes from earlier views, so the old store doesn't change while it
+ * is copied. Each value keeps its version, and an old value never replaces a newer one, so a deposed leader that
+ * continues to copy does no harm. For the same reason, nothing is removed from the external store. A deleted value gets
+ * a tombstone instead, whose version is below that of any write that a node may still have to save.
  */
 @NullMarked
 public final class StoreMover {
@@ -53,22 +55,22 @@ public final class StoreMover {
     private final Proposer proposer;
 
     private long epoch;
-    /** The version that the fence gives to absent keys. */
+    /** The version that absent keys have once the stores are fenced. */
     private long floor;
 
     private boolean isOutwards;
     private long now;
     private long copied;
 
-    /** The number of the open question about main memory; 0 if there is none. */
+    /** The number of the request to main memory whose answer is awaited; 0 if there is none. */
     private long asked;
 
     private long lastAsked;
 
-    /** The last question or proposal; it is repeated if it failed. */
+    /** The last request or proposal, which {@link #ready} repeats if it has failed. */
     private Runnable step = () -> {};
 
-    /** The last epoch of the store that this cluster's views had to exceed. */
+    /** The external store's epoch for which a {@link PassEpoch} was last proposed. See {@link #fenced}. */
     private long passed;
 
     public StoreMover(Stores stores, LeaderDuties duties, Proposer proposer) {
@@ -78,8 +80,8 @@ public final class StoreMover {
     }
 
     /**
-     * Starts or continues the move: every member has installed the view of this epoch. Called again until the move is
-     * settled.
+     * Starts or continues a move, once every member has installed the view with this epoch. The leader calls this
+     * repeatedly until the move is settled.
      */
     public void ready(long installedEpoch, StoreMove move, long time) {
         now = time;
@@ -107,7 +109,10 @@ public final class StoreMover {
         }
     }
 
-    /** An answer from an earlier view may describe a time when queues could still be created in the store. */
+    /**
+     * Settles a move of the queues, given the external store's list of queues. A list that was requested in an earlier
+     * view is ignored, because queues may have been created since.
+     */
     private void listed(long askedEpoch, Answer answer, long time) {
         now = time;
         if (askedEpoch != epoch) {
@@ -140,7 +145,10 @@ public final class StoreMover {
                 }));
     }
 
-    /** Deletes from the store the keys that it kept from earlier and that the log doesn't have. */
+    /**
+     * Before a move to the external store, deletes the keys that remain there from an earlier use and that the log
+     * doesn't have. Works page by page, and then starts the copying.
+     */
     private void clean(String cursor) {
         list(cursor, page -> {
             List<Bytes> unknown = new ArrayList<>();
@@ -161,7 +169,11 @@ public final class StoreMover {
         });
     }
 
-    /** The log may have forgotten a later removal, up to its horizon. Every unsaved write is above the horizon. */
+    /**
+     * Returns the writes that delete leftover keys from the external store. Each tombstone has at least the version of
+     * the log's <em>horizon</em>, up to which the log may have forgotten a later removal of the key. That hides no
+     * write that a node has yet to save, because all such writes are above the horizon.
+     */
     private List<MemoryOp> tombstones(List<Bytes> keys, List<MemoryValue> values) {
         long horizon = stores.state().memory().horizonVersion();
         List<MemoryOp> puts = new ArrayList<>();
@@ -204,7 +216,10 @@ public final class StoreMover {
         return new MemoryOp.PutIfNewer(key, epoch, value);
     }
 
-    /** Whether this is a value or a tombstone. Since the fence, an absent key has a version of this view. */
+    /**
+     * Whether a key really has a value or a tombstone. An absent key also reads as deleted, but after the fence its
+     * version is at least {@link #floor}.
+     */
     private boolean isStored(MemoryValue value) {
         return !value.deleted() || (value.version() > 0 && value.version() < floor);
     }
@@ -227,7 +242,10 @@ public final class StoreMover {
                         .toList()));
     }
 
-    /** Writes to the new place, about {@value #MAX_BYTES} bytes at a time. */
+    /**
+     * Writes to the store that is being moved to, about {@value #MAX_BYTES} bytes at a time, and then runs
+     * {@code next}.
+     */
     private void write(List<MemoryOp> puts, Runnable next) {
         if (puts.isEmpty()) {
             next.run();
@@ -276,7 +294,10 @@ public final class StoreMover {
         askStore(new StoreRequest.MemoryKeys(cursor, PAGE), answer -> next.accept(((Listed) answer).page()));
     }
 
-    /** After a failure of the external store the move is given up, so that the cache doesn't wait for the store. */
+    /**
+     * Sends a request to the external store. If it fails, the move is refused instead of retried, so that cache calls
+     * don't stay blocked while the store is down.
+     */
     private void askStore(StoreRequest request, Consumer<Answer> next) {
         perform(() -> {
             long number = nextQuestion();
@@ -295,7 +316,9 @@ public final class StoreMover {
         });
     }
 
-    /** After a refusal of the log, {@link #ready} makes another attempt. */
+    /**
+     * Runs operations on the main memory in the log. If the log refuses them, the next call of {@link #ready} retries.
+     */
     private void askLog(List<MemoryOp> operations, Consumer<List<MemoryAnswer>> next) {
         perform(() -> {
             long number = nextQuestion();
@@ -336,7 +359,8 @@ public final class StoreMover {
     }
 
     /**
-     * The store has served a cluster whose views had higher epochs, so this cluster's epochs must continue above them.
+     * Handles a store that has refused this view's epoch because an earlier cluster used it with a higher one. Proposes
+     * to raise this cluster's epoch above that, and refuses the move if that has already been tried.
      */
     private void fenced(long fence) {
         if (fence == passed) {
@@ -350,8 +374,9 @@ public final class StoreMover {
     }
 
     /**
-     * Whether this is the expected answer in a move that isn't settled; it is no longer expected afterwards. The values
-     * in the log are complete until the move is settled.
+     * Whether an answer belongs to the awaited request of a move that is still in progress in the same view. The
+     * request is no longer awaited afterwards. Answers that arrive after the move has been settled must be ignored,
+     * because the values in the log may be incomplete from then on.
      */
     private boolean isCurrent(long number, long time) {
         now = time;

@@ -42,11 +42,13 @@ import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The one port to the queue store and the cache's main memory. Each is kept in the log or in an external store, or is
- * moving from one to the other; the place changes only with the view. Askers get the same answers from both places.
+ * The single access point to the queue store and to the cache's shared store (<em>main memory</em>). Each of the two
+ * has a <em>place</em>: it is kept in the log or in an external store. The place changes only together with the
+ * <em>view</em>, the list of serving members, which is numbered by its <em>epoch</em>. Callers get the same answers
+ * from both places.
  *
  * <p>In the log, a request that changes nothing is answered from this node's own state, at an index that {@link Reads}
- * has confirmed. Every other request is a command:
+ * has confirmed. Every other request becomes a command:
  *
  * <pre>
  *   would it change this node's state now?  ──yes─────────────▶ log
@@ -57,17 +59,18 @@ import org.jspecify.annotations.NullMarked;
  *          └──no index in time──▶ failed, surely without effect
  * </pre>
  *
- * <p>The first check only saves a round trip for requests that change something. The second one decides, on the state
- * at the index, so that no request is answered under a claim that a newer owner has replaced. Pure.
+ * <p>The first check only saves a round trip for requests that change something. The second check is the one that
+ * counts. It uses the up-to-date state, so that a member that has been replaced as a queue's owner gets no answer based
+ * on its old ownership. Uses no threads, clocks or I/O.
  */
 @NullMarked
 public final class Stores {
-    /** How often an unanswered read is repeated before the asker is told; the asker then pauses. */
+    /** The timeout of a linearizable read, as a number of resend intervals. */
     private static final int MAX_RESENDS = 5;
 
     private static final long RETRY_MILLIS = 1_000;
 
-    /** A cheap read, whose answer doesn't matter. */
+    /** A cheap linearizable read that serves only to bring this node up to date. Its result is not used. */
     private static final LockCommand ANY_READ = new LockCommand.ReadSessions("none");
 
     private final NodeOptions options;
@@ -107,7 +110,9 @@ public final class Stores {
         return applier.state();
     }
 
-    /** Takes the places that come with a view. */
+    /**
+     * Called for a new view. Reads from the replicated state where each store is kept, and whether one is being moved.
+     */
     public void viewChanged(View view) {
         viewEpoch = view.epoch();
         move = state().move();
@@ -127,7 +132,9 @@ public final class Stores {
         return external.contains(place);
     }
 
-    /** Whether the place is about to change. Its service holds its operations back meanwhile. */
+    /**
+     * Whether this store is being moved to or from the external store. Its service holds back its operations meanwhile.
+     */
     boolean isMoving(Setting place) {
         return move.isPresent() && move.get().place() == place;
     }
@@ -142,7 +149,10 @@ public final class Stores {
         return isExternal(place) && !hasExternal(place);
     }
 
-    /** Completes a client's call with the store's answer. */
+    /**
+     * Sends a request to the store, and completes the call with the answer. A failure becomes an {@code Unavailable}
+     * refusal.
+     */
     void askFor(Call call, StoreRequest request, long now) {
         ask(
                 request,
@@ -154,7 +164,9 @@ public final class Stores {
                 now);
     }
 
-    /** Asks the store at its present place. The asker may get its answer before this method returns. */
+    /**
+     * Sends a request to the store, wherever it is currently kept. The asker may be called before this method returns.
+     */
     public void ask(StoreRequest request, Asker asker, long now) {
         if (isMissing(request.place())) {
             asker.answered(
@@ -174,12 +186,15 @@ public final class Stores {
         }
     }
 
-    /** Asks the external store, wherever the data is. */
+    /** Sends a request to the external store, even if the data is currently kept in the log. */
     void askOutside(StoreRequest request, Asker asker) {
         outputs.add(new NodeEffect.CallStore(request, asker, incarnation));
     }
 
-    /** Hands an external store's answer to its asker, unless the node was renumbered meanwhile. */
+    /**
+     * Passes an external store's answer to its asker. The answer is dropped if the node has restarted under a new
+     * incarnation number since the request.
+     */
     public void answered(Input.Stored stored, long now) {
         if (stored.call().incarnation() != incarnation) {
             return;
@@ -194,20 +209,24 @@ public final class Stores {
         }
     }
 
-    /** Whether these answers of the external main memory can't be used yet: see {@link MemoryServers}. */
+    /**
+     * Whether these answers must be discarded because the external store has just failed over: see
+     * {@link MemoryServers}.
+     */
     boolean isTooEarly(List<MemoryAnswer> answers) {
         return servers.isTooEarly(answers, state().view());
     }
 
-    /** Whether the external main memory may lack writes of this view: see {@link MemoryServers}. */
+    /** Whether the external main memory may have lost recent writes in a failover: see {@link MemoryServers}. */
     boolean mustRenew() {
         return servers.mustRenew();
     }
 
     /**
-     * Raises the view's epoch if the external store knows a higher one from an earlier cluster, because the store
-     * refuses all epochs up to that. A slow node may merely be behind its own cluster, and would then answer each new
-     * view with another one. So a linearizable read must bring it up to date first.
+     * Proposes a higher epoch if the external store has recorded one above this node's. That happens if an earlier
+     * cluster used the store, which then refuses all lower epochs. However, a slow node may merely be behind its own
+     * cluster, and would then react to each new view by causing another. A linearizable read therefore brings the node
+     * up to date first.
      */
     void passEpoch(long stored, long now) {
         if (stored > viewEpoch && stored > passedEpoch) {
@@ -228,7 +247,7 @@ public final class Stores {
         }
     }
 
-    /** Asks the store in the log, wherever the data is. */
+    /** Sends a request to the store in the log, even if the data is currently kept in the external store. */
     void askLog(StoreRequest request, Asker asker, long now) {
         if (request instanceof StoreRequest.Queue of) {
             boolean isRead = state().queues().canRead(of.queue(), of.epoch(), of.operations(), clock.estimate(now));
@@ -248,7 +267,11 @@ public final class Stores {
         }
     }
 
-    /** Only a horizon needs the log. The survey is of this node's own state, which may be behind. */
+    /**
+     * Performs a maintenance step on the main memory in the log, and reports its usage. A command is needed only if the
+     * step has a {@linkplain MemoryUpkeep#horizon horizon}, which purges deleted keys. The usage is read from this
+     * node's own state, which may be behind.
+     */
     private void upkeep(MemoryUpkeep step, Asker asker, long now) {
         Asker survey = (answer, at) -> asker.answered(state().survey(step), at);
         if (step.horizon() == 0) {
@@ -259,7 +282,7 @@ public final class Stores {
         }
     }
 
-    /** Proposes a command of this node's broker. The asker gets the log's answer, or a refusal. */
+    /** Proposes a queue command that bypasses the queues' owners. The asker gets the command's answer, or a refusal. */
     void askLog(QueueCommand.Direct command, Asker asker, long now) {
         Asker restoring = (answer, at) -> asker.answered(AnswerBodies.restore(answer, command, state().queues()), at);
         proposer.submit(command, new Purpose.StoreCall(restoring), 0, now)
@@ -278,14 +301,18 @@ public final class Stores {
                 asker.answered(fromLog(answer), at);
             }
         };
-        // If clients' reads have used up the limit, the read goes through the log, which limits the askers itself.
+        // If too many reads are open, send this one through the log as a command. That can't overload the log, because
+        // the commands of the stores have their own limit.
         if (reads.submit(command, reader, now + MAX_RESENDS * options.limits().resendNanos(), now)
                 .isPresent()) {
             propose(command, asker, now);
         }
     }
 
-    /** A command that is too long is refused for good. Any other refusal is a failure, which the asker repeats. */
+    /**
+     * Proposes a command for a store. A command that is too large is refused permanently. Any other refusal is reported
+     * as a failure, which the asker may retry.
+     */
     private void propose(CommandBody command, Asker asker, long now) {
         Purpose purpose = new Purpose.StoreCall((answer, at) -> asker.answered(fromLog(answer), at));
         proposer.submit(command, purpose, 0, now)
@@ -296,7 +323,10 @@ public final class Stores {
                         now));
     }
 
-    /** Only a command whose answer the log has not kept may have had an effect without being executed here. */
+    /**
+     * Converts the log's answer to a store's answer. Anything but a result is a failure. The failed command may have
+     * had an effect only if it was applied but its answer wasn't kept.
+     */
     private Answer fromLog(Answer logged) {
         Answer answer = AnswerBodies.restore(logged, state().queues());
         return answer instanceof QueueReply.Executed || answer instanceof MemoryCommand.Executed
@@ -304,10 +334,14 @@ public final class Stores {
                 : new StoreAnswer.Failed(answer.equals(AnswerTable.NOT_KEPT), answer.toString());
     }
 
-    /** Returns a page of the keys in this node's own state; the last page ends those of named caches. */
+    /**
+     * Returns a page of the keys in this node's own state. The listing ends with the page that reaches the end of the
+     * named caches' keys.
+     */
     private MemoryStore.Page namedKeys(StoreRequest.MemoryKeys request) {
         MemoryStore.Page page = state().memory().keys(request.cursor(), request.limit());
-        // The keys are in order, the cursor is the last of them, and those of named caches begin with a zero.
+        // The keys are sorted, those of named caches begin with a zero byte, and the cursor is the page's last key. A
+        // cursor without that prefix is therefore past all named caches.
         return page.cursor().startsWith("\0") ? page : new MemoryStore.Page(page.keys(), "");
     }
 }

@@ -11,7 +11,12 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Reports a view that waits for a lost member's cache writes to be saved, and one that may have lost some. Pure. */
+/**
+ * Reports two problems to operators that can follow the failure of a member: the next view is delayed while the
+ * member's last cache writes are being saved, or some cache writes may have been lost. A <em>view</em> is the list of
+ * serving members; it is first <em>prepared</em>, and becomes <em>active</em> when all of them are ready. Its
+ * <em>owners</em> are the members that are assigned cache keys. Uses no threads, clocks or I/O.
+ */
 @NullMarked
 final class TakeoverWatch {
     private static final String SUBJECT = "view";
@@ -29,7 +34,10 @@ final class TakeoverWatch {
     private @Nullable Finding loss;
     private boolean isSurvivor;
 
-    /** The last loss, until a view could report it and stay up. */
+    /**
+     * The warning about lost writes. It is carried over to later views until one of them includes this node or has a
+     * majority of owners.
+     */
     private @Nullable Finding untold;
 
     TakeoverWatch(NodeId self, long incarnation, long heldUpNanos, Outputs outputs) {
@@ -40,8 +48,8 @@ final class TakeoverWatch {
     }
 
     /**
-     * Whether the view has been prepared for long. A node that has joined meanwhile then serves locks and clients, which
-     * need no active view.
+     * Whether the next view has been waiting to become active for so long that this was reported. A node that has
+     * joined in the meantime then starts to serve locks and clients, which need no active view.
      */
     boolean isHeldUp() {
         return reported != null;
@@ -55,7 +63,8 @@ final class TakeoverWatch {
         } else if (isMemoryExternal) {
             report(FindingCode.STORE_UNAVAILABLE);
         } else if (hasCaches && !ViewTable.lost(views.active(), views.current()).isEmpty()) {
-            // A restarted member must not look ready, or a rolling restart would stop the next one.
+            // Report a restarted member as not joined. If it looked ready, a rolling restart would go on to stop the
+            // next member.
             report(views.active().has(self, incarnation) ? FindingCode.TAKEOVER_DELAYED : FindingCode.NOT_JOINED);
         }
     }
@@ -79,11 +88,13 @@ final class TakeoverWatch {
     }
 
     /**
-     * Notes a loss if this view has lost two owners since the last active one, because one may have held the backups of
-     * the other, or if it outdates loaded values. Only the members of that view warn, so a replay of the log is silent.
+     * Called when a view becomes active, to check whether cache writes may have been lost. That is so if two or more
+     * owners of the last active view are gone, because one may have held the backups of the other, or if the view
+     * invalidates the loaded cache values. A node warns only if it is a member of the view, so replaying the log after
+     * a restart raises no old warnings.
      *
-     * @param hasMajority whether most voters are owners. If not, the cluster is stopping and its findings will vanish, so
-     *     the members of the next view warn too
+     * @param hasMajority whether most voters are owners. If not, the cluster is probably shutting down and its warnings
+     *     will be lost, so the members of the next view warn too
      */
     void activated(ViewTable views, boolean hasMajority) {
         List<NodeId> lost = ViewTable.lostOwners(lastActive, views.active());
@@ -107,7 +118,10 @@ final class TakeoverWatch {
         outdatedBelow = views.outdatedBelow();
     }
 
-    /** Warns of a noted loss if the cluster has caches. A member that has just started waits until it knows that. */
+    /**
+     * Reports the possible loss that {@link #activated} has found, if the cluster has caches. A member that has just
+     * started waits until it knows whether there are any.
+     */
     void reportLoss(boolean hasCaches, boolean isKnown) {
         if (loss != null && (isKnown || isSurvivor)) {
             if (hasCaches) {
@@ -117,7 +131,10 @@ final class TakeoverWatch {
         }
     }
 
-    /** Notes that a snapshot may have skipped views, so that the next one can't be compared with the last. */
+    /**
+     * Called when the state was replaced by a snapshot. Views may have been skipped, so the next view must not be
+     * compared with the last one seen.
+     */
     void skipped() {
         untold = null;
         lastActive = View.EMPTY;
