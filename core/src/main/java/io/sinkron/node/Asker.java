@@ -4,12 +4,12 @@ import io.sinkron.Answer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The part of a node that has asked the log or a store. It travels with its question, so an answer needs no routing.
- * Only the node calls it, within a step.
+ * A callback for the answer to a request that a component has made to the log or to a store. The callback is attached
+ * to the request, so the answer needs no routing. It is only called while the node processes an input.
  */
 @NullMarked
 @FunctionalInterface
 public interface Asker {
-    /** Takes the answer, at most once. */
+    /** Receives the answer. Called at most once. */
     void answered(Answer answer, long now);
 }

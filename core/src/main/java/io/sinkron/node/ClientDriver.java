@@ -5,12 +5,13 @@ import io.sinkron.common.InvariantViolation;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The world around a client. A member has these effects too, and those of {@link Driver}. The methods must not wait;
- * results return to the machine as {@link Input}s.
+ * Performs the side effects ({@link NodeEffect}) that a client's state machine asks for, such as completing a call or
+ * using a connection. {@link Driver} adds the effects that only a member has. The methods must not block; their results
+ * are passed back to the machine as {@link Input}s.
  */
 @NullMarked
 public interface ClientDriver {
-    /** Performs an effect. A turn's effects must be performed in their order. */
+    /** Performs an effect. Effects must be performed in the order in which the machine returned them. */
     default void perform(NodeEffect effect) {
         if (effect instanceof NodeEffect.Complete done) {
             complete(done);
@@ -36,7 +37,10 @@ public interface ClientDriver {
     /** Performs a {@link NodeEffect.Publish}. */
     void publish(NodeEvent event);
 
-    /** Changes the list of findings. No machine reads that list, so a driver need not keep it. */
+    /**
+     * Updates the list of findings, which are the problems that the node reports to operators. The machine never reads
+     * that list, so a driver may ignore this effect.
+     */
     default void finding(NodeEffect.OfFinding effect) {}
 
     void lost(NodeEffect.Loss loss);
@@ -48,7 +52,10 @@ public interface ClientDriver {
         throw new InvariantViolation("the node stops: " + reason);
     }
 
-    /** Uses a connection. A member has no such effect unless it was told of a connection. */
+    /**
+     * Opens, writes to or closes a connection between a client and a member. A member emits these effects only after an
+     * {@link Input.Connected}, so a driver that accepts no clients need not override this method.
+     */
     default void connection(NodeEffect.OfConnection effect) {
         throw new InvariantViolation("this driver has no connections, but got " + effect);
     }

@@ -7,8 +7,10 @@ import io.sinkron.spi.Message;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The world around a node: the event loop in production, or the simulator. {@link #perform} is the only dispatcher of
- * effects, so no driver can overlook one. The methods must not wait; results return to the node as {@link Input}s.
+ * Performs the side effects ({@link NodeEffect}) that a member's state machine asks for, such as sending a message or
+ * writing to the log. The driver is the event loop in production, and the simulator in tests. Only {@link #perform}
+ * dispatches on the type of an effect, so no driver can overlook one. The methods must not block; their results are
+ * passed back to the node as {@link Input}s.
  */
 @NullMarked
 public interface Driver extends ClientDriver {

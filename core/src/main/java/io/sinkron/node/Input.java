@@ -12,7 +12,10 @@ import io.sinkron.spi.Message;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
-/** Something that happens to a node: the argument of {@code Node.step}. A client's {@link Call} is one. Immutable. */
+/**
+ * An event that a node processes in {@link Machine#step}, such as a {@link Call} of the application, a message, or the
+ * result of an effect. An <em>incarnation</em> is the number that identifies one start of a node. Immutable.
+ */
 @NullMarked
 public sealed interface Input
         permits Call,
@@ -36,38 +39,44 @@ public sealed interface Input
                 Input.StoreTroubles,
                 Input.ClockGap,
                 Input.MemoryServer {
-    /** A client has given up its call. The call is still completed when its result is known. */
+    /** The caller has cancelled a call. The call is still completed once its result is known. */
     record Cancel(long call) implements Input {}
 
     /**
-     * Begins an orderly stop: the node takes no more calls and hands over leadership, queues, cache lines and the
-     * lease. The call is completed with {@link io.sinkron.machine.cache.CacheAnswer.Flushed} when no other node needs
-     * this one, or when the patience is over; then the process may end.
+     * Begins a graceful shutdown: the node accepts no more calls, and hands over its leadership, queues, cache entries
+     * and lease. The call is completed with {@link io.sinkron.machine.cache.CacheAnswer.Flushed} when no other node
+     * needs this one, or after {@code patienceNanos} at the latest. The process may then exit.
      */
     record Shutdown(long call, long patienceNanos) implements Input {}
 
-    /** Asks for a {@link NodeEffect.Publish} at each change of a lock. Other events are always published. */
+    /** Turns on or off the {@link NodeEffect.Publish} for each change of a lock. Other events are always published. */
     record PublishLocks(boolean isWanted) implements Input {}
 
-    /** A message from a peer. It is dropped if a later start of the peer is known. */
+    /** A message from a peer. It is dropped if the node knows of a later incarnation of that peer. */
     record Received(NodeId from, long incarnation, Message message) implements Input {}
 
     /**
      * A connection between a client and a member has opened.
      *
-     * @param connection above 0 and never used again; a client has chosen it in {@link NodeEffect.Connect}, a member's
-     *     driver chooses it
-     * @param address that of the other end, for people
-     * @param version the {@link io.sinkron.common.ClientVersion} of its messages
+     * @param connection the connection's number, which is positive and never reused. At a client, it is the number
+     *     given in {@link NodeEffect.Connect}; at a member, the driver chooses it
+     * @param address the address of the other end, for log and error messages
+     * @param version the {@link io.sinkron.common.ClientVersion} that the connection uses
      */
     record Connected(long connection, String address, int version) implements Input {}
 
-    /** A message of a connection, with its encoded size. It is dropped if the machine has closed the connection. */
+    /**
+     * A message has arrived on a client connection; {@code bytes} is its encoded size. It is dropped if the node has
+     * already closed the connection.
+     */
     record Arrived(long connection, Message message, int bytes) implements Input {}
 
-    /** A connection has ended, or never opened. Harmless after a {@link NodeEffect.Disconnect}. */
+    /**
+     * A client connection has closed, or has failed to open. Harmless if the node has already closed it with a
+     * {@link NodeEffect.Disconnect}.
+     */
     record Disconnected(long connection, String reason, boolean isOfAnotherCluster) implements Input {
-        /** Creates the end of a connection that no other cluster has refused. */
+        /** Creates the input for any cause other than having reached a member of another cluster. */
         public Disconnected(long connection, String reason) {
             this(connection, reason, false);
         }
@@ -76,18 +85,19 @@ public sealed interface Input
     /** A node, possibly this one, has answered at this transport address. */
     record Reached(NodeId node, String address) implements Input {}
 
-    /** All connections from this start of a peer have closed. The peer may be alive. */
+    /** All connections from this incarnation of a peer have closed. The peer may still be alive. */
     record PeerClosed(NodeId node, long incarnation) implements Input {}
 
     /**
-     * Time has passed. Harmless at any time; needed at the node's deadline.
+     * Lets the node do its time-driven work. A tick may be sent at any time, and must be sent at
+     * {@link Machine#deadline}.
      *
-     * @param heardUntil a time up to which all received inputs have been taken; it decides whether other nodes are
-     *     silent
+     * @param heardUntil a time up to which all received inputs have been processed. The node measures the silence of
+     *     other nodes up to this time, because later messages may still be waiting
      */
     record Tick(long heardUntil) implements Input {}
 
-    /** This write of {@link NodeEffect.Persist} and all earlier ones are durable. */
+    /** The {@link NodeEffect.Persist} with this sequence number, and all earlier ones, are durable. */
     record Persisted(long sequence) implements Input {}
 
     /** The answer to a {@link NodeEffect.ReadLog}; no entries if the log store doesn't have all of them. */
@@ -105,15 +115,21 @@ public sealed interface Input
     /** An external store has answered or failed. */
     record Stored(NodeEffect.CallStore call, Answer answer) implements Input {}
 
-    /** The external store that this setting needs has answered, and belongs to this cluster. */
+    /**
+     * The external store for the queues or the caches, as named by {@code place}, has answered and belongs to this
+     * cluster.
+     */
     record StoreReached(Setting place) implements Input {}
 
-    /** The stores of queues and caches have these findings, which the member's clients list too. */
+    /** The current problems of the queue and cache stores. The member passes them on to its clients. */
     record StoreTroubles(List<Finding> troubles) implements Input {}
 
     /** The wall clock is this far ahead of the cluster's time; negative if it is behind. */
     record ClockGap(long millis) implements Input {}
 
-    /** Names the server of the external main memory, before the node's first turn. */
+    /**
+     * Tells the node which server of the external cache store it starts with, so that it can detect a failover. Sent
+     * before the node begins its work.
+     */
     record MemoryServer(String server) implements Input {}
 }

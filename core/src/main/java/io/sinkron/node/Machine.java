@@ -8,16 +8,17 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A member or a client as one pure machine. Its driver passes it inputs, a {@link Input.Tick} if the deadline has come,
- * and then takes the effects of that turn. Not thread-safe, except {@link #status},
- * {@link #refusal} and {@link #lines}.
+ * A member or a client as a deterministic state machine without threads, clocks or I/O. A driver runs it in
+ * <em>turns</em>. In each turn, the driver passes in the waiting inputs, adds an {@link Input.Tick} if the
+ * {@link #deadline} has come, and then performs the resulting {@link #effects}. Not thread-safe, except for
+ * {@link #status}, {@link #refusal} and {@link #lines}.
  */
 @NullMarked
 public interface Machine {
     /**
-     * Takes an input.
+     * Processes an input.
      *
-     * @param now read after the input was taken
+     * @param now the monotonic clock, read after the driver received the input
      */
     void step(Input input, long now);
 
@@ -25,13 +26,16 @@ public interface Machine {
     long deadline();
 
     /**
-     * Returns the effects of this turn, in order.
+     * Ends the turn, and returns its effects in the order in which they must be performed.
      *
-     * @param now read after the last input was taken, and after the last tick
+     * @param now the monotonic clock, read after the driver received the turn's last input, and after the last tick
      */
     List<NodeEffect> effects(long now);
 
-    /** Returns why a new call needn't even be passed in, as of the last turn. */
+    /**
+     * Returns the refusal that a new call would get because of overload, as of the last turn, so that the caller's
+     * thread can fail the call without passing it in. Empty if the call should be passed to {@link #step}.
+     */
     default Optional<Refusal.Overloaded> refusal(Call call, long now) {
         return Optional.empty();
     }
@@ -39,6 +43,6 @@ public interface Machine {
     /** Returns the status as of the last turn. */
     NodeStatus status();
 
-    /** Returns the cache lines, for reads that need no turn. */
+    /** Returns the node's local copies of cache entries, which other threads read directly to answer cache hits. */
     LineTable lines();
 }

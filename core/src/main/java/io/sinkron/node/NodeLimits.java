@@ -7,25 +7,25 @@ import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The limits of a node's own queues and timers.
+ * The limits of a node's internal buffers, timers, log and state.
  *
- * @param openCalls the most open calls; further calls are refused. Default 65 536: at a hundred thousand calls a
- *     second, half a second's worth
- * @param answerWindow the most sequence numbers between the oldest open command and the newest, so that the table of
- *     remembered answers stays bounded. Default 1 048 576
- * @param resendNanos after how long an unanswered command is sent to the leader again. Default 1 s, well above a
- *     healthy round trip
- * @param batchCommands the most commands in one message to the leader. Default 1 024
- * @param maxCommandBytes the longest command, at most 16 MiB, which is the longest log entry. Default 8 MiB, which
- *     holds a batch of eight bodies of the HTTP API's limit
- * @param snapshotAfterBytes the least growth of the log after which a snapshot is taken; larger snapshots need more
- *     growth, as much as their own size. Default 64 MiB
- * @param maxLogBytes the longest log behind the last snapshot, for when snapshots are slower than writes. At this
- *     length a leader refuses proposals and a follower takes no entries until the next snapshot is done. Default 512
- *     MiB; must exceed {@code snapshotAfterBytes} and the uncommitted entries together. If the last snapshot is larger
- *     than 256 MiB, the log may be twice as long as the snapshot
- * @param stateBudgetBytes the heap that this node has for the replicated state; the smallest member's budget counts.
- *     Default: unbounded, because {@code Sinkron} sets a part of the heap
+ * @param openCalls the maximum number of open calls; further calls are refused. Default 65 536, which is about half a
+ *     second's worth at a hundred thousand calls a second
+ * @param answerWindow the maximum distance between the sequence numbers of the oldest and the newest open command. It
+ *     bounds the table in which the cluster remembers answers to detect duplicates. Default 1 048 576
+ * @param resendNanos how long to wait before an unanswered command is sent to the leader again. Default 1 s, well above
+ *     a healthy round trip
+ * @param batchCommands the maximum number of commands in one message to the leader. Default 1 024
+ * @param maxCommandBytes the maximum size of a command, at most 16 MiB, which is the limit of a log entry. Default 8
+ *     MiB, enough for a batch of eight bodies of the largest size that the HTTP API accepts
+ * @param snapshotAfterBytes how much the log must grow before a snapshot is taken. If the last snapshot was larger than
+ *     this, the log must grow by that snapshot's size. Default 64 MiB
+ * @param maxLogBytes the maximum size of the log after the last snapshot, which matters when snapshots can't keep up
+ *     with writes. At this size, a leader refuses proposals and a follower accepts no entries until the next snapshot
+ *     is done. Default 512 MiB; must exceed {@code snapshotAfterBytes} and the uncommitted entries together. If the
+ *     last snapshot is larger than 256 MiB, the log may be twice as large as the snapshot
+ * @param stateBudgetBytes how much of this node's heap the replicated state may use. The cluster applies the smallest
+ *     budget of all members. Unbounded by default, because {@code Sinkron} itself sets it to a fraction of the heap
  */
 @NullMarked
 public record NodeLimits(
@@ -56,7 +56,7 @@ public record NodeLimits(
         range("stateBudgetBytes", stateBudgetBytes, 1, Long.MAX_VALUE);
     }
 
-    /** Returns the longest value of a cache. */
+    /** Returns the maximum size of a cache value. */
     public int maxValueBytes() {
         return maxCommandBytes / 2;
     }

@@ -5,16 +5,20 @@ import io.sinkron.spi.MemoryAnswer;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
-/** The answers to a {@link StoreRequest} that no command of the log has. Immutable. */
+/**
+ * The answers to a {@link StoreRequest} that are specific to stores. All other answers reuse the types that commands in
+ * the log are answered with. Immutable.
+ */
 @NullMarked
 public sealed interface StoreAnswer extends Answer {
     /** The names of the external store's queues. */
     record Names(List<String> names) implements StoreAnswer {}
 
     /**
-     * The answers of the external main memory. The asker gets them as it would from the log.
+     * The answers of the external cache store, with the server that gave them, so that the node can detect a failover.
+     * The {@link Asker} receives only the answers, in the same form as from the log.
      *
-     * @param server the server that {@link io.sinkron.spi.MemoryStore#server} names
+     * @param server the result of {@link io.sinkron.spi.MemoryStore#server}
      */
     record FromServer(String server, List<MemoryAnswer> answers) implements StoreAnswer {}
 

@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A request to the queue store or the cache's main memory, wherever they are kept. It ends with the answer that its
- * type names, with a {@link StoreAnswer.Failed}, or with a {@link io.sinkron.Refusal} if repeating it is useless.
- * Immutable.
+ * A request to the queue store or to the cache's shared store (<em>main memory</em>), whether that is kept in the log
+ * or in an external store. It is answered with the type that each record names, with a {@link StoreAnswer.Failed} if it
+ * may be retried, or with a {@link io.sinkron.Refusal} if a retry would be useless. Immutable.
  */
 @NullMarked
 public sealed interface StoreRequest {
@@ -39,7 +39,8 @@ public sealed interface StoreRequest {
      * {@link io.sinkron.machine.cache.MemoryTable.MemoryCommand.Executed}.
      *
      * @param clusterMillis the cluster's time, for an external store; 0 if it isn't known
-     * @param isUrgent whether the next view waits for them: see {@link io.sinkron.spi.MemoryStore#save}
+     * @param isUrgent whether a change of the serving members is waiting for these operations, so that even a full
+     *     store should accept them: see {@link io.sinkron.spi.MemoryStore#save}
      * @param level the cluster's feature level, for an external store; 0 if it isn't known
      */
     record Memory(List<MemoryOp> operations, long clusterMillis, boolean isUrgent, int level) implements StoreRequest {
@@ -57,6 +58,9 @@ public sealed interface StoreRequest {
     /** Lists a page of main memory's keys. Answered with {@link io.sinkron.machine.cache.CacheAnswer.Listed}. */
     record MemoryKeys(String cursor, int limit) implements StoreRequest {}
 
-    /** Does a step of main memory's upkeep. Answered with {@link io.sinkron.spi.MemoryUsage}. */
+    /**
+     * Performs a maintenance step on main memory, and reads its usage. Answered with
+     * {@link io.sinkron.spi.MemoryUsage}.
+     */
     record Upkeep(MemoryUpkeep step) implements StoreRequest {}
 }
