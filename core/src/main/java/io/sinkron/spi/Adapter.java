@@ -5,29 +5,30 @@ import io.sinkron.Finding;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
-/** The common part of transports and external stores: each reports its own troubles to its node. */
+/** The common interface of transports and external stores, through which they report their problems to their node. */
 @NullMarked
 public interface Adapter {
     /**
-     * Returns what is wrong with this adapter at present. The node adds it to {@linkplain
-     * io.sinkron.cluster.ClusterService#findings its own findings}, and logs when a finding appears and when it is gone.
-     * So the adapter itself logs nothing about it. A critical finding makes the node unready. A store's findings concern
-     * only the service for which the cluster uses that store.
+     * Returns this adapter's current problems. The node adds them to
+     * {@linkplain io.sinkron.cluster.ClusterService#findings its own findings}, and logs when a finding appears and
+     * when it disappears, so the adapter need not log them. A critical finding makes the node unready. A store's
+     * findings affect only the service for which the cluster uses that store.
      *
-     * <p>Any thread may call this at any time, also before the start and after the end, and does about once a second.
-     * It must answer from memory, without waiting.
+     * <p>The node calls this method about once a second, and may call it from any thread at any time, even before the
+     * adapter is started and after it is closed. It must answer from memory, without blocking.
      *
-     * @return empty if all is well, and by default
+     * @return the findings; empty if there is no problem, which is the default
      */
     default List<Finding> findings() {
         return List.of();
     }
 
     /**
-     * Returns the ends of the TLS certificates on which this adapter depends. The node warns before each, and
-     * shows it as a metric. It calls this at its start, and then every few seconds on a thread that may wait for files.
+     * Returns when the TLS certificates on which this adapter depends expire. The node warns before each expiry, and
+     * publishes it as a metric. The node calls this method when it starts, and then every few seconds on a thread that
+     * may block to read files.
      *
-     * @return empty without TLS, and by default
+     * @return the expiry of each certificate; empty without TLS, which is the default
      */
     default List<CertificateExpiry> certificates() {
         return List.of();

@@ -4,20 +4,22 @@ import io.sinkron.spi.Message.MessageCodec;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * One end of a connection between a client and a member. Unlike the messages between members, those of a connection
- * arrive in order and once each, until it breaks. It never recovers: the client makes a new one, and finds out there
- * what became of its calls.
+ * One end of a connection between a client and a member. Unlike messages between members, the messages of a connection
+ * arrive in order and exactly once, until it breaks. A broken connection never recovers: the client opens a new one,
+ * and uses it to find out what became of its calls.
  *
  * <p>Sinkron's own TCP transport lets keepalives and short calls overtake long messages, where the protocol allows it.
  * Other transports keep the order of all messages.
  *
- * <p>A member gets connections from {@link Transport#serveClients}, a client from {@link Transport#connect}. No method
- * blocks, or throws for the state of the connection. They are called by one thread at a time, except {@link #reading}.
+ * <p>A member gets connections from {@link Transport#serveClients}, and a client from {@link Transport#connect}. No
+ * method blocks, and none throws because the connection is closed or broken. The methods are called by one thread at a
+ * time, except for {@link #reading}.
  */
 @NullMarked
 public interface Connection {
     /**
-     * Queues a message. If the other end reads so slowly that the adapter's bound is reached, the connection is closed.
+     * Queues a message for sending. If the other end reads so slowly that the transport's buffer limit is reached, the
+     * connection is closed.
      *
      * @param message the message; immutable
      */
@@ -27,24 +29,29 @@ public interface Connection {
     void flush();
 
     /**
-     * Stops or resumes reading, which slows the other end. Messages that were read already may still arrive.
-     * Any thread may call it, also within {@link Listener#received} and while another thread sends.
+     * Stops or resumes reading, to apply backpressure to the other end. Messages that have already been read may still
+     * be delivered. Any thread may call this method, even from within {@link Listener#received} or while another thread
+     * is sending.
      *
-     * @param isReading true at first
+     * @param isReading whether to read; a new connection is reading
      */
     void reading(boolean isReading);
 
     /**
-     * Sends the queued messages that need no waiting, and closes the connection. Idempotent.
+     * Sends those queued messages that can be sent without blocking, and closes the connection. Idempotent.
      *
-     * @param reason for this end's {@link Listener#closed}
+     * @param reason the reason that is passed to this end's {@link Listener#closed}
      */
     void close(String reason);
 
-    /** {@return the other end's address, for people} */
+    /** {@return the other end's address, for log and error messages} */
     String address();
 
-    /** {@return the version of messages that both ends know} Valid from {@link Listener#opened} on. */
+    /**
+     * Returns the highest protocol version that both ends support. Valid once {@link Listener#opened} has been called.
+     *
+     * @return the version that this connection uses
+     */
     int version();
 
     /**
@@ -56,31 +63,31 @@ public interface Connection {
     }
 
     /**
-     * Receives the events of connections. It is called from the transport's threads, for each connection in order, and
-     * returns at once.
+     * Receives the events of connections. The transport calls it from its own threads, in order for each connection.
+     * Its methods don't block.
      */
     interface Listener {
         /**
-         * Tells that the handshake has succeeded. It precedes the connection's messages.
+         * Called when the handshake has succeeded, before any message of the connection is delivered.
          *
          * @param connection the new connection
          */
         void opened(Connection connection);
 
         /**
-         * Receives a message. {@link #receivedAll} follows soon, on the same thread.
+         * Receives a message. The transport must call {@link #receivedAll} soon afterwards, on the same thread.
          *
-         * @param connection where it arrived
+         * @param connection the connection on which the message arrived
          * @param message the message
-         * @param bytes its encoded size, by which the receiver bounds what it holds
+         * @param bytes the message's encoded size, which the receiver uses to limit how much it buffers
          */
         void received(Connection connection, Message message, int bytes);
 
         /**
-         * Tells that bytes of a long message flow, in either direction. The node then doesn't consider the other end
-         * silent. A transport for slow links should call it several times a second while that lasts.
+         * Reports that part of a long message has been sent or received, so that the node doesn't consider the other
+         * end silent. A transport for slow links should call this several times a second during such a transfer.
          *
-         * @param connection where the bytes flow
+         * @param connection the connection that is transferring the message
          */
         default void progressed(Connection connection) {}
 
@@ -88,21 +95,21 @@ public interface Connection {
         void receivedAll();
 
         /**
-         * Reports once that a connection has ended, whichever side ended it. A client also learns so of one that never
-         * opened.
+         * Called once when a connection has ended, whichever side ended it. At a client, it is also called for a
+         * connection that failed to open.
          *
          * @param connection the connection
-         * @param reason the cause, for people, such as a refused handshake
+         * @param reason the cause, such as a refused handshake, for log and error messages
          */
         void closed(Connection connection, String reason);
     }
 
     /**
-     * A node's side of its connections.
+     * What a node gives its transport for the connections between clients and members.
      *
-     * @param cluster the cluster's name: the other end must have the same
-     * @param codec the format of the messages between clients and members; it knows none of those between members
-     * @param listener where arrivals go
+     * @param cluster the cluster's name, which must be the same at the other end
+     * @param codec encodes and decodes the messages between clients and members, but not those between members
+     * @param listener receives the connections' events and messages
      */
     record Context(String cluster, MessageCodec codec, Listener listener) {}
 }

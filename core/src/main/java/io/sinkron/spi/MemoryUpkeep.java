@@ -5,21 +5,25 @@ import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * One step of the upkeep that keeps main memory within its bounds: see {@link MemoryStore#upkeep}. The store evicts
- * nothing by itself. It keeps each cache's entries in the order in which they were stored or spared, and names the
- * oldest. The cluster then removes them as it removes any key. Immutable.
+ * One step of the maintenance that keeps main memory, the cache's shared store, within its size limits: see
+ * {@link MemoryStore#upkeep}. The store evicts nothing by itself. It keeps each cache's entries in the order in which
+ * they were stored or last spared, and reports the oldest. The cluster then removes them like any other key. Immutable.
  *
- * @param epoch the epoch of the active view. If the fence is higher, the horizon has no effect
- * @param horizon 0, or a version up to which no member has an unsaved value or will write one. The store then raises its
- *     fence to the epoch and its floor to this version. It forgets the {@linkplain MemoryValue#isDead dead} keys up to
- *     this version, some in each step. And it ignores a write of this epoch to an absent key if its version is no
- *     higher, because that write is a late repetition
- * @param spared the keys that move to the end of their order, because they are in use
+ * <p>The store's <em>fence</em> is the epoch below which it refuses operations, and its <em>floor</em> is the version
+ * that it reports for absent keys.
+ *
+ * @param epoch the epoch (number) of the active view, which is the list of serving members. If the fence is higher, the
+ *     horizon has no effect
+ * @param horizon 0, or a version up to which no member has an unsaved value or will write one. The store then raises
+ *     its fence to the epoch and its floor to this version. It forgets the {@linkplain MemoryValue#isDead dead} keys up
+ *     to this version, some in each step. It also ignores a write of this epoch to an absent key if the write's version
+ *     is not above the horizon, because such a write is a late duplicate
+ * @param spared the keys that are in use, which the store moves to the end of their cache's eviction order
  * @param cache the name of the cache whose oldest entries are wanted
- * @param onlyLoaded whether entries that were put are left out
+ * @param onlyLoaded whether to report only entries that a loader produced, and not those that were put
  * @param limit how many entries are wanted; 0 for none
- * @param keepsDead whether dead keys stay for their usual time. The horizon then only lets the store forget the keys up
- *     to it when that time is over: see {@link MemoryStore#keepUntilHorizon}
+ * @param keepsDead whether dead keys are kept for their usual retention time. The horizon then only permits the store
+ *     to forget the keys up to it once that time is over: see {@link MemoryStore#keepUntilHorizon}
  */
 @NullMarked
 public record MemoryUpkeep(
@@ -29,9 +33,9 @@ public record MemoryUpkeep(
      *
      * @param epoch the epoch of the active view
      * @param horizon the version up to which dead keys are forgotten; 0 for none
-     * @param spared the keys that move to the end of their order
+     * @param spared the keys to move to the end of the eviction order
      * @param cache the name of the cache whose oldest entries are wanted
-     * @param onlyLoaded whether entries that were put are left out
+     * @param onlyLoaded whether to report only entries that a loader produced
      * @param limit how many entries are wanted
      * @param keepsDead whether dead keys stay for their usual time
      */
@@ -44,9 +48,9 @@ public record MemoryUpkeep(
      *
      * @param epoch the epoch of the active view
      * @param horizon the version up to which dead keys are forgotten; 0 for none
-     * @param spared the keys that move to the end of their order
+     * @param spared the keys to move to the end of the eviction order
      * @param cache the name of the cache whose oldest entries are wanted
-     * @param onlyLoaded whether entries that were put are left out
+     * @param onlyLoaded whether to report only entries that a loader produced
      * @param limit how many entries are wanted
      */
     public MemoryUpkeep(long epoch, long horizon, List<Bytes> spared, String cache, boolean onlyLoaded, int limit) {

@@ -7,15 +7,16 @@ import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The contents of main memory after a {@link MemoryUpkeep}. Immutable.
+ * What main memory, the cache's shared store, contains after a {@link MemoryUpkeep}. A <em>horizon</em> is a version up
+ * to which the store may forget deleted keys: see {@link MemoryUpkeep#horizon}. Immutable.
  *
- * @param caches the caches that have entries or a descriptor
- * @param dead the tombstones that a horizon would remove
- * @param oldest the entries that were asked for, the oldest first
- * @param usedBytes all that the store contains, also besides caches
+ * @param caches the size of each cache that has entries or a descriptor (the record of its settings)
+ * @param dead the tombstones of deleted keys that a horizon would remove
+ * @param oldest the eviction candidates that the upkeep asked for, oldest first
+ * @param usedBytes the size of everything in the store, including data other than caches
  * @param maxBytes the size at which the store refuses data; 0 if it has no such limit
- * @param expired the parts of {@code caches} that have expired, for the caches that have such entries
- * @param waiting the keys that wait for a horizon
+ * @param expired how much of each cache in {@code caches} has expired, for the caches that have expired entries
+ * @param waiting the keys that the store can't forget until a horizon reaches them
  */
 @NullMarked
 public record MemoryUsage(
@@ -27,7 +28,7 @@ public record MemoryUsage(
         List<Expired> expired,
         Waiting waiting)
         implements Answer {
-    /** The usage of a store that counts nothing. Nothing is evicted from such a store. */
+    /** The usage of a store that doesn't track its size. Nothing is evicted from such a store. */
     public static final MemoryUsage UNKNOWN = new MemoryUsage(List.of(), Dead.NONE, List.of(), 0, Long.MAX_VALUE);
 
     /**
@@ -36,7 +37,7 @@ public record MemoryUsage(
      * @param caches the caches that have entries or a descriptor
      * @param dead the tombstones that a horizon would remove
      * @param oldest the entries that were asked for, the oldest first
-     * @param usedBytes all that the store contains
+     * @param usedBytes the size of everything in the store
      * @param maxBytes the size at which the store refuses data; 0 if it has no such limit
      * @param expired the parts of {@code caches} that have expired
      * @param waiting the keys that wait for a horizon
@@ -48,12 +49,13 @@ public record MemoryUsage(
     }
 
     /**
-     * Creates the usage of a store that doesn't count expired entries apart, and forgets keys by their time alone.
+     * Creates the usage of a store that doesn't count expired entries separately, and that forgets deleted keys after a
+     * fixed time without waiting for a horizon.
      *
      * @param caches the caches that have entries or a descriptor
      * @param dead the tombstones that a horizon would remove
      * @param oldest the entries that were asked for, the oldest first
-     * @param usedBytes all that the store contains
+     * @param usedBytes the size of everything in the store
      * @param maxBytes the size at which the store refuses data; 0 if it has no such limit
      */
     public MemoryUsage(List<CacheUse> caches, Dead dead, List<Entry> oldest, long usedBytes, long maxBytes) {
@@ -73,8 +75,8 @@ public record MemoryUsage(
     }
 
     /**
-     * The entries of a cache that have expired, and that the store hasn't forgotten yet. They take room, so they count
-     * for eviction. The status leaves them out.
+     * The entries of a cache that have expired, but that the store hasn't removed yet. They still use space, so they
+     * count towards eviction, but the cache's reported size excludes them.
      *
      * @param cache the cache's name
      * @param entries their part of {@link CacheUse#entries}
@@ -96,8 +98,8 @@ public record MemoryUsage(
     }
 
     /**
-     * A candidate for eviction. The cluster evicts it only if its value still has this version, and is of the kind that
-     * was asked for.
+     * A candidate for eviction. The cluster evicts it only if its value still has this version and, if only loaded
+     * entries were asked for, is a loaded value.
      *
      * @param key the key in main memory
      * @param version the version of its value

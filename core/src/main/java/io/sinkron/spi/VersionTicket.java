@@ -3,22 +3,23 @@ package io.sinkron.spi;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The rank of a {@linkplain QueueOp.Enqueue.Kind#LATEST version} among those of its group. A store keeps the ticket with
- * the version, and only compares it.
+ * Orders the {@linkplain QueueOp.Enqueue.Kind#LATEST versions} of a message group, which are the messages sent with
+ * {@code sendLatest}. A store keeps the ticket with the message, and only ever compares it with other tickets.
  *
- * <p>The order of arrival can't tell which version is the latest, because the request of a call that was given up may
- * arrive after that of a later call. So a sender first draws a ticket from the queue's owner. That ticket is higher than
- * all that the queue's senders had got before it asked.
+ * <p>The order of arrival can't tell which version is the latest, because the request of a call that timed out may
+ * arrive after that of a later call. A sender therefore first gets a ticket from the queue's <em>owner</em>, the member
+ * that serves the queue. That ticket is higher than every ticket issued for the queue before the sender asked.
  *
- * @param epoch the epoch of the owner's claim
- * @param series a random number of that owner. A cluster that takes over a store, or is restored from a backup, can
- *     reach the same epoch again, and counts anew
- * @param number grows with each ticket of that owner
- * @param step 0 in a ticket of the owner. A sender raises it to put a call behind an earlier one of its own
+ * @param epoch the epoch with which the owner claimed the queue in the store; a later owner has a higher one
+ * @param series a random number that the owner has chosen. It is needed because a cluster that takes over a store, or
+ *     is restored from a backup, can reach the same epoch again and restart its numbering
+ * @param number increases with each ticket that the owner issues
+ * @param step 0 in a ticket as the owner issues it. A sender increases it to order a call after an earlier call of its
+ *     own
  */
 @NullMarked
 public record VersionTicket(long epoch, long series, long number, long step) {
-    /** The ticket of an enqueue that has drawn none. All others are higher. */
+    /** The placeholder for an enqueue without a ticket. Every real ticket is higher. */
     public static final VersionTicket NONE = new VersionTicket(0, 0, 0, 0);
 
     /**
@@ -38,8 +39,8 @@ public record VersionTicket(long epoch, long series, long number, long step) {
     }
 
     /**
-     * Compares two tickets by their epochs, then by their numbers, and then by their steps. Of two series in one epoch
-     * neither is higher, so the version that arrives later stays.
+     * Compares two tickets by epoch, then by number, and then by step. If they have the same epoch but different
+     * series, neither is higher, so the store keeps the version that arrives later.
      *
      * @param other a ticket of the same queue
      * @return whether this ticket is the higher one
