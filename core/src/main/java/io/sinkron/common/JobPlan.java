@@ -3,20 +3,26 @@ package io.sinkron.common;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * When an instance expects its job to run.
+ * When a process that schedules a job expects the job to run next. The cluster uses this to detect overdue jobs.
  *
- * @param nextMillis the next tick; 0 if there is none
- * @param periodMillis the interval of a job that is frequent or has no fixed times; otherwise 0
+ * @param nextMillis the time of the next scheduled run, in milliseconds since 1970; 0 if there is none
+ * @param periodMillis the interval between runs if the job is {@linkplain #isFrequent frequent} or has no fixed times;
+ *     otherwise 0
  */
 @NullMarked
 public record JobPlan(long nextMillis, long periodMillis) {
     /** The plan of a job that is never due again. */
     public static final JobPlan NONE = new JobPlan(0, 0);
 
-    /** A job with a shorter period is frequent. It reports each outcome only once in this time. */
+    /**
+     * A job with a shorter period than this is <em>frequent</em>. To limit the writes to the log, such a job reports
+     * each kind of outcome at most once in this time.
+     */
     public static final long FREQUENT_MILLIS = 5_000;
 
-    /** About 35,000 years. Greater values are cut to it, so that sums don't overflow. */
+    /**
+     * The upper limit of both components, about 35,000 years. Greater values are clamped, so that sums don't overflow.
+     */
     public static final long MAX_MILLIS = 1L << 50;
 
     public JobPlan {
@@ -24,7 +30,7 @@ public record JobPlan(long nextMillis, long periodMillis) {
         periodMillis = Math.max(0, Math.min(periodMillis, MAX_MILLIS));
     }
 
-    /** Returns the plan of a job with fixed times, given its next tick and the distance between its ticks. */
+    /** Returns the plan of a job with fixed times, given the time of its next run and the interval between its runs. */
     public static JobPlan at(long nextMillis, long gapMillis) {
         return new JobPlan(nextMillis, gapMillis < FREQUENT_MILLIS ? gapMillis : 0);
     }

@@ -3,8 +3,9 @@ package io.sinkron.common;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The limits of callers' arguments that more than one layer checks, such as the API, a member for its clients, and the
- * server. {@code docs/limits.md} lists them for users. A limit that one class checks is declared there.
+ * The limits on callers' arguments that are checked in more than one layer, such as the API, a member that serves
+ * clients, and the server. {@code docs/limits.md} lists them for users. A limit that only one class checks is declared
+ * in that class.
  */
 @NullMarked
 public final class Limits {
@@ -19,18 +20,20 @@ public final class Limits {
     /** The longest idempotency key. */
     public static final int MAX_IDEMPOTENCY_KEY_CHARACTERS = 128;
 
-    /** The longest timeout of a call: the longest wait for a lock, and a minute. */
+    /** The longest timeout of a call: the longest allowed wait for a lock, plus one minute. */
     public static final long MAX_CALL_MILLIS = 660_000;
 
     /** The most items in a page of a list. */
     public static final int MAX_PAGE = 1_000;
 
-    /** The most holds, waits and similar parts that the items of a page have together, unless one item has more. */
+    /**
+     * The number of nested items, such as the holders and waiters of locks, at which a page of a list is ended early.
+     */
     public static final int MAX_PAGE_PARTS = 40_000;
 
     // The cluster
 
-    /** The least budget of the replicated state. */
+    /** The smallest allowed size limit for the replicated state. */
     public static final long MIN_STATE_BUDGET_BYTES = 1 << 20;
 
     /** The longest address of a member that a caller may give. */
@@ -53,7 +56,10 @@ public final class Limits {
     /** The most locks that one call acquires. */
     public static final int MAX_LOCKS_AT_ONCE = 1_000;
 
-    /** The most records that jobs create. Operators' commands may create as many again. */
+    /**
+     * The most job records that running jobs may create. Operators' commands, such as a pause, may create as many
+     * again.
+     */
     public static final int MAX_JOBS = 2_000;
 
     /** The longest description of a job's failure. */
@@ -64,7 +70,9 @@ public final class Limits {
     /** The most messages in one send, receive or acknowledgement. */
     public static final int MAX_MESSAGES = 1_000;
 
-    /** The most bytes of one send. It fits into a command of the log and into a message between nodes. */
+    /**
+     * The maximum size of one send, chosen so that it fits into a command of the log and into a message between nodes.
+     */
     public static final int MAX_SEND_BYTES = 6 << 20;
 
     /** The most headers of a message. */
@@ -82,7 +90,9 @@ public final class Limits {
     /** The longest reason of a failed delivery. */
     public static final int MAX_REASON_BYTES = 1_024;
 
-    /** What is kept of a reason while the replicated state exceeds its budget. */
+    /**
+     * The length to which the reason of a failed delivery is truncated while the replicated state exceeds its budget.
+     */
     public static final int SHORT_REASON_BYTES = 40;
 
     /** The highest priority of a message. */
@@ -105,7 +115,10 @@ public final class Limits {
     /** The greatest number of entries that a node or a cache may be allowed to keep. */
     public static final int MAX_CACHE_ENTRIES = 1 << 30;
 
-    /** The bound of versions, so that a double holds them exactly, as in JSON and in Lua. */
+    /**
+     * The upper bound of a cache entry's version, chosen so that a double, as used in JSON and Lua, holds every version
+     * exactly.
+     */
     public static final long MAX_VERSION = 1L << 53;
 
     private Limits() {}

@@ -7,19 +7,20 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * How much a message counts towards its queue's bound of bytes. Texts count as they are stored, so that Redis can tell
- * the number from the length of a value, without reading it. Feature level 3 fixes this rule.
+ * Computes how much a message counts towards its queue's size limit. Strings count with their stored size, so that
+ * Redis can derive the same number from the length of a stored value without reading it. This formula is part of
+ * feature level 3, and must not change.
  */
 @NullMarked
 public final class MessageBytes {
-    /** Stands for the id, the times and the entries in indexes. */
+    /** A fixed allowance for a message's id, timestamps and index entries. */
     public static final int OVERHEAD = 400;
 
     private static final int BITS_OF_A_LENGTH_BYTE = 7;
 
     private MessageBytes() {}
 
-    /** Returns the bytes of a message with these parts. */
+    /** Returns the size that a message with this body, headers and group counts as. */
     public static long of(Bytes body, Map<String, String> headers, Optional<String> group) {
         long bytes = OVERHEAD + withLength(body.size()) + (group.isPresent() ? 1 + length(group.get()) : 0);
         for (Map.Entry<String, String> header : headers.entrySet()) {

@@ -8,7 +8,10 @@ import java.util.Optional;
 import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 
-/** Names in order of a number that each has, then of the names. A change costs O(log n). Not thread-safe. */
+/**
+ * A map from names to numbers that also keeps the names sorted by their numbers, with ties broken by name. An update
+ * costs O(log n). Not thread-safe.
+ */
 @NullMarked
 public final class Ranking {
     private static final Comparator<Rank> ORDER =
@@ -21,7 +24,7 @@ public final class Ranking {
     private final Map<String, Rank> byName = new HashMap<>();
     private final TreeSet<Rank> inOrder = new TreeSet<>(ORDER);
 
-    /** @param none the number of every name that is not kept; setting it removes a name */
+    /** @param none the number that {@link #get} returns for an absent name. Setting a name to this number removes it */
     public Ranking(long none) {
         this.none = none;
     }

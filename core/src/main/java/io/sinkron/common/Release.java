@@ -5,12 +5,12 @@ import org.jspecify.annotations.NullMarked;
 /** The release of this library. */
 @NullMarked
 public final class Release {
-    /** Its name, as the build has it. */
+    /** The version number, which must match the one in the build. */
     public static final String NAME = "1.0.0";
 
     /**
-     * The entry of a member's metadata that names its release. Older releases pass metadata on as it is, so this works
-     * in a mixed cluster, where it matters.
+     * The key under which a member's metadata holds its release. Metadata is used because older releases pass it on
+     * unchanged, so the release is also visible in a cluster that is being upgraded.
      */
     public static final String METADATA_KEY = "sinkron.release";
 

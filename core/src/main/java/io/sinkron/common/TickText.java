@@ -4,12 +4,18 @@ import java.time.LocalDate;
 import java.time.LocalTime;
 import org.jspecify.annotations.NullMarked;
 
-/** Writes the tick of a job for an operator. Timers count milliseconds since 1970, and other callers any unit. Pure. */
+/**
+ * Formats a job's tick, the number that identifies one run, for display to operators. Scheduled jobs use milliseconds
+ * since 1970 as ticks, but other callers may use any unit.
+ */
 @NullMarked
 public final class TickText {
     private static final long DAY_MILLIS = 86_400_000;
 
-    /** Days, minutes, seconds, and dates written as digits, such as 203001310230, lie outside of these years. */
+    /**
+     * A tick is shown as a time only if, read as milliseconds, it falls between this year and {@link #LAST_YEAR}.
+     * Counts of days, minutes or seconds, and dates written as digits, such as 203001310230, fall outside that range.
+     */
     private static final int FIRST_YEAR = 2000;
 
     private static final int LAST_YEAR = 2199;
@@ -23,7 +29,7 @@ public final class TickText {
             return Long.toString(tick);
         }
         LocalTime time = LocalTime.ofNanoOfDay((tick % DAY_MILLIS) * 1_000_000);
-        // LocalTime leaves out the seconds of a full minute, which the times in the logs have.
+        // LocalTime omits the seconds of a full minute. Add them, so that the text matches the timestamps in logs.
         return tick + " (" + day + "T" + time + (tick % 60_000 == 0 ? ":00" : "") + "Z)";
     }
 }
