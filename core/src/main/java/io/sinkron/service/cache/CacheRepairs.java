@@ -29,10 +29,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Reads and removes the entries of any named cache, for the server's routes. Keys and values are the bytes that the
- * cache's codecs have made. Each call reads the cache's format first, and then acts as a user with that format. So it
- * neither founds a cache nor changes its options, and a removal is as coherent as the application's own. No loader and
- * no writer is called. Thread-safe.
+ * Reads and removes the entries of any named cache without having its codecs, for the server's HTTP routes. Keys and
+ * values are the bytes that the cache's codecs have produced. Thread-safe.
+ *
+ * <p>Each call first reads the cache's <em>format</em>, which consists of the ids of its codecs, and then accesses the
+ * cache like an application with that format. It therefore never creates a cache or changes its options, and a removal
+ * invalidates all copies just as the application's own does. No loader or writer is called.
  */
 @NullMarked
 public final class CacheRepairs {
@@ -47,7 +49,7 @@ public final class CacheRepairs {
         this.collector = collector;
     }
 
-    /** Returns the access to the named caches through the node of this cache, which {@code Sinkron.cache} has returned. */
+    /** Returns an instance that uses the same node as the given cache, which must come from {@code Sinkron.cache}. */
     public static CacheRepairs beside(CoherentCache<?, ?> cache) {
         TypedCache<?, ?> typed = (TypedCache<?, ?>) cache;
         return new CacheRepairs(typed.lines(), typed.collector());
@@ -58,7 +60,7 @@ public final class CacheRepairs {
         return call(options, call -> format(call, cache));
     }
 
-    /** Reads an entry, which counts as no use of it; empty if the key or the cache is absent. */
+    /** Reads an entry without extending its expiry or refreshing it; empty if the key or the cache is absent. */
     public CompletableFuture<Optional<CacheEntry<Bytes>>> getAsync(String cache, Bytes key, CallOptions options) {
         return call(options, call -> {
             checkKey(key);
@@ -84,7 +86,7 @@ public final class CacheRepairs {
         });
     }
 
-    /** Begins again if the cache is emptied before the removal is performed. */
+    /** Removes an entry, and retries if the cache is emptied before the removal is performed. */
     private CompletableFuture<Boolean> remove(Operation<?> call, String cache, Bytes key) {
         return ifFounded(call, cache, false, (entries, generation) -> {
             CacheRequest removal = new CacheRequest.Update(
@@ -124,7 +126,8 @@ public final class CacheRepairs {
     }
 
     /**
-     * Goes on with a cache's lines and its present generation.
+     * If the cache exists, calls {@code then} with the access to its entries and with its current generation, the
+     * number that changes whenever the cache is emptied.
      *
      * @param otherwise the result if there is no such cache
      */

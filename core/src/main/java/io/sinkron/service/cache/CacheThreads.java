@@ -11,13 +11,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Where one cache runs each kind of the application's code. Each kind has a share of the node's threads, so slow code
- * stops no other kind and no other cache. The bound of a share protects the store behind the cache, and tasks that wait
- * at it are a finding. Thread-safe.
+ * The threads on which one cache runs application code. Each kind of code (loaders, writers, functions and listeners)
+ * has its own bounded share of the node's threads, so slow code can't hold up another kind or another cache. The bound
+ * also protects the data source behind the cache. While tasks wait because of it, the node reports the finding
+ * {@code cache-threads-busy}. Thread-safe.
  */
 @NullMarked
 final class CacheThreads {
-    /** The finding ends after a whole period without a waiting task, so that bursts don't fill the log. */
+    /** The finding is resolved only after this long without a waiting task, so that bursts don't flood the log. */
     private static final long PERIOD_NANOS = Duration.ofSeconds(5).toNanos();
 
     /** Runs the loader, also for refreshes. */
@@ -34,7 +35,7 @@ final class CacheThreads {
     private final LineCalls lines;
     private final Map<String, Callbacks> kinds = new LinkedHashMap<>();
 
-    /** The kinds whose tasks have waited at their bound in this period. */
+    /** The kinds of code whose tasks had to wait for a thread during the current period. */
     private final Set<String> waited = new TreeSet<>();
 
     private boolean isReported;
@@ -98,7 +99,7 @@ final class CacheThreads {
         }
     }
 
-    /** Ends the finding. Tasks still run. */
+    /** Resolves the finding and stops reporting it. Tasks can still be run. */
     synchronized void close() {
         isClosed = true;
         resolve();

@@ -10,15 +10,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The maps in which the caches of a node find a line by the application's own key, so that a hit needn't encode the key.
+ * The maps in which a node's caches look up a line (the local copy of an entry) by the application's own key object, so
+ * that a hit needn't encode the key. Thread-safe.
  *
- * <p>A line that leaves the table stays in its map at first, because the node's thread must not call a key's
- * {@code hashCode}. Readers remove such lines from all maps, whenever they have added one key for every four lines of
- * the table. So the maps grow and shrink with the table, and each added key pays for a few checks. Thread-safe.
+ * <p>A line that leaves the {@link LineTable} stays in its map at first, because the node's thread must not run
+ * application code such as a key's {@code hashCode}. Instead, readers sweep such lines from all maps whenever the
+ * number of added keys reaches a quarter of the table's size. The maps therefore grow and shrink with the table, at an
+ * amortized cost of a few checks per added key.
  */
 @NullMarked
 final class FoundLines {
-    /** The least number of added keys between two searches. */
+    /** The minimum number of added keys between two sweeps. */
     private static final int MIN_ADDED = 16;
 
     private final LineTable table;
@@ -37,13 +39,13 @@ final class FoundLines {
     }
 
     /** Frees the map of a cache that is closed. */
-    @SuppressWarnings("ReferenceEquality") // the maps of two caches may be equal
+    @SuppressWarnings("ReferenceEquality") // compared by identity, because the maps of two caches may be equal
     void close(Map<?, Found> map) {
         maps.removeIf(other -> other == map);
         map.clear();
     }
 
-    /** Adds a key to a cache's map. Only for threads of the application. */
+    /** Adds a key to a cache's map. This calls the key's {@code hashCode}, so it must not run on the node's thread. */
     <K> void put(Map<K, Found> map, K key, Found lines) {
         if (map.put(key, lines) != null) {
             return;

@@ -13,9 +13,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Puts the end of entries off that are read: a line lives one and a half idle times, and a read that finds less than one left writes the same value anew. So an entry
- * lives for an idle time at least after each read, and costs one write for each half of an idle time at most, however often it is read. One renewal of an entry at a
- * time is made here. Thread-safe.
+ * Implements {@code maxIdle} by extending the expiry of entries that are read. An entry is stored with a lifetime of
+ * 1.5 times {@code maxIdle}, and a read that finds less than {@code maxIdle} left writes the same value again. An entry
+ * therefore lives for at least {@code maxIdle} after each read, and costs at most one write per half of
+ * {@code maxIdle}, however often it is read. This node renews an entry only once at a time. Thread-safe.
  */
 @NullMarked
 final class IdleRenewal<K, V> {
@@ -26,7 +27,7 @@ final class IdleRenewal<K, V> {
         this.parts = parts;
     }
 
-    /** Whether a read of this value, which this node has, must put its end off. */
+    /** Whether a read of this value must extend its expiry. */
     boolean isDue(Value read) {
         if (parts.config().maxIdle().isZero() || read.expiresAtMillis() == 0 || read.isStale()) {
             return false;
@@ -36,7 +37,10 @@ final class IdleRenewal<K, V> {
                 && !underWay.contains(read.key());
     }
 
-    /** The value that was read, with the version and the end that it has after its renewal; as it was read if that can't be done. */
+    /**
+     * Extends the expiry of a value that was read. Completes with the value's new version and expiry, or with the value
+     * unchanged if it can't be renewed.
+     */
     CompletableFuture<Value> renew(Operation<?> call, Value read) {
         if (!underWay.add(read.key())) {
             return CompletableFuture.completedFuture(read);

@@ -6,19 +6,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Counts the loads of a key that end one after another with the interrupt flag as their only sign of an interrupt. Many
- * loaders set that flag at any failure, and their readers would all ask a failing store in turn. Thread-safe.
+ * Decides whether a load that ends with its thread's interrupt flag set counts as interrupted. After an interrupted
+ * load, a waiting reader calls the loader itself instead of sharing the failure. Many loaders set the flag at any
+ * failure, however, and all readers would then query a failing data source one after another. The flag therefore counts
+ * for only two loads of a key in a row. Thread-safe.
  */
 @NullMarked
 final class InterruptFlags {
     private static final int MAX_IN_A_ROW = 2;
 
-    /** The counts of keys that are never loaded again are forgotten at this size. */
+    /** All counts are cleared at this size, because those of keys that are never loaded again would stay forever. */
     private static final int MAX_KEYS = 1_024;
 
     private final Map<Bytes, Integer> inARow = new ConcurrentHashMap<>();
 
-    /** Notes the end of a load, and returns whether it has a flag that counts as an interrupt. */
+    /** Records the end of a load, and returns whether the load counts as interrupted. */
     boolean isInterrupt(Bytes key, boolean isFlagSet) {
         if (inARow.size() >= MAX_KEYS) {
             inARow.clear();

@@ -15,20 +15,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The claims of a node's loads and refreshes, also those of caches that were closed meanwhile. A closing node gives them
- * back, so that other nodes needn't wait until they expire.
+ * Tracks the claims of a node's loads and refreshes, including those of caches that have been closed. A <em>claim</em>
+ * is the placeholder that makes other nodes wait while this one loads a key (see {@link CacheLoads}). A closing node
+ * releases its claims, so that the other nodes needn't wait until they expire. Thread-safe.
  *
- * <p>The claim of a removal is not among them: without it, another node could load the value that the writer is about to
- * delete. Thread-safe.
+ * <p>The claim that a removal holds while the cache's writer runs is not tracked here. If it were released, another
+ * node could load the value that the writer is about to delete.
  */
 @NullMarked
 final class LoadClaims {
-    /** A node that is cut off waits this long in vain. Its claims then expire. */
+    /** The longest wait for the releases when closing. A node that is cut off then leaves its claims to expire. */
     private static final long MAX_CLOSE_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final LineCalls lines;
 
-    /** The answers to the claims that are held, or still asked for. */
+    /** One future for each claim that is held or requested; it completes with the answer to the request. */
     private final Set<CompletableFuture<Answer>> open = new LinkedHashSet<>();
 
     private volatile boolean isClosed;
@@ -38,9 +39,10 @@ final class LoadClaims {
     }
 
     /**
-     * Asks for a claim. Fails if the node closes: its own waiting readers would take the claims that it gives back.
+     * Requests a claim. Fails once the node is closing, because its own waiting readers would otherwise take the claims
+     * that it releases.
      *
-     * @param work takes the answer, and ends a claim that was granted
+     * @param work handles the answer, and must end the claim if one was granted
      */
     <T> CompletableFuture<T> take(
             Supplier<CompletableFuture<Answer>> request, Function<Answer, CompletableFuture<T>> work) {
@@ -84,7 +86,7 @@ final class LoadClaims {
         return isClosed;
     }
 
-    /** Gives all claims back, and blocks for so long at most. The loaders go on. */
+    /** Releases all claims, and waits for the answers for at most {@code patience}. Running loaders are not stopped. */
     void close(Duration patience) {
         List<CompletableFuture<Answer>> claims;
         synchronized (this) {

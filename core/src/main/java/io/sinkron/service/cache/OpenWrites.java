@@ -6,8 +6,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Counts the open writes of a node's caches, also of those that were closed meanwhile. A write can take several calls,
- * and a stopping node refuses the next one, so the stop waits for these first. Thread-safe.
+ * Counts the unfinished writes of a node's caches, including caches that have been closed. A write can consist of
+ * several calls, and a stopping node would refuse the remaining ones, so the node waits for these writes before it
+ * stops. Thread-safe.
  */
 @NullMarked
 final class OpenWrites {
@@ -15,7 +16,7 @@ final class OpenWrites {
     private final CompletableFuture<Void> drained = new CompletableFuture<>();
     private volatile boolean isAwaited;
 
-    /** Counts a write until its steps have ended, and returns them. */
+    /** Counts a write as open until {@code steps} completes, and returns {@code steps}. */
     <T> CompletableFuture<T> add(CompletableFuture<T> steps) {
         count.incrementAndGet();
         var unused =

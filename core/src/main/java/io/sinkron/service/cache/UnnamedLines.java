@@ -12,7 +12,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** The lines of the cache without a name: their keys are those of the entries, and there is one generation, which never ends. */
+/**
+ * The {@link EntryLines} of the unnamed cache. That cache can't be emptied, so it always has the same generation, and
+ * the keys of its lines don't include one.
+ */
 @NullMarked
 final class UnnamedLines extends EntryLines {
     private static final long ONLY = 1;

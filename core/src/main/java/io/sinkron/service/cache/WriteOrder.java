@@ -19,17 +19,22 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the writes of one key to the node in the order of their calls. Each write first needs the cache's generation,
- * and a later one may learn it sooner. A write that is refused as {@link Outdated} is repeated, and keeps its place.
+ * Passes the writes of each key to the node in the order in which they were called. They could otherwise be reordered
+ * in two ways. Each write first has to look up the cache's <em>generation</em>, a number that changes when the cache is
+ * emptied, and a later write may get it sooner. And a write that is refused as {@link Outdated} has to be repeated, so
+ * it keeps its place in the order.
  *
- * <p>The node keeps the order within one line, so a key may have many writes in flight, but only in one generation. A
- * write in another generation waits for their answers, because any of them may have to be repeated first. Thread-safe;
- * no call is made and no future is completed under the monitor.
+ * <p>The node itself keeps the order of writes to one key within one generation, so a key may have many such writes in
+ * flight. A write in another generation waits for their answers, because any of them may have to be repeated first.
+ * Thread-safe; no call is made and no future is completed while the monitor is held.
  */
 @NullMarked
-@SuppressWarnings("FutureReturnValueIgnored") // the actions of whenComplete pass every ending on
+@SuppressWarnings("FutureReturnValueIgnored") // the whenComplete actions handle results and failures
 final class WriteOrder {
-    /** Threads with equal timeouts arrive slightly out of the order of their deadlines. */
+    /**
+     * A waiting write gets its own timer only if its deadline is earlier than that of a write ahead of it by more than
+     * this. The tolerance is needed because threads with equal timeouts arrive slightly out of deadline order.
+     */
     private static final long TOLERANCE_NANOS = 10_000_000;
 
     private static final long UNKNOWN = 0;
@@ -62,7 +67,10 @@ final class WriteOrder {
             }
         }
 
-        /** Counts a write as in flight, unless it must wait for its generation or for those in flight. */
+        /**
+         * Marks a write as in flight and returns true, unless its generation is still unknown or differs from that of
+         * the writes in flight.
+         */
         boolean admit(Write<?> write) {
             if (write.generation == UNKNOWN || (!flying.isEmpty() && generation != write.generation)) {
                 return false;
@@ -99,9 +107,10 @@ final class WriteOrder {
     }
 
     /**
-     * Writes a key in the present generation; in the next one if the cache is emptied before the write is performed.
+     * Writes a key in the cache's current generation. If the cache is emptied before the write is performed, the write
+     * is repeated in the new generation.
      *
-     * @param request makes the request for a line
+     * @param request builds the request, given the key in its stored form, which includes the generation
      */
     <R extends CacheRequest, T> CompletableFuture<T> write(
             Operation<?> call,
@@ -119,11 +128,12 @@ final class WriteOrder {
         return lane != null && !lane.isClear();
     }
 
-    /** Sends a new or a refused write, or lets it wait. */
+    /** Sends a new or refused write if possible, and otherwise queues it behind the key's earlier writes. */
     private void enter(Write<?> write) {
         Operation<?> call = write.call;
         CompletableFuture<Long> read = lines.read(call);
-        // Only the read may reveal that another node has created the cache anew, without this node's options.
+        // The read may reveal that another node has recreated the cache without this node's options, so check for that
+        // only after the read.
         CompletableFuture<Long> ready = read.thenCompose(
                 present -> lines.isUnconfigured() ? lines.configure(call).thenApply(done -> present) : read);
         long known = ready.isDone() && !ready.isCompletedExceptionally() ? ready.getNow(UNKNOWN) : UNKNOWN;
@@ -148,7 +158,8 @@ final class WriteOrder {
             send(write);
             return;
         }
-        // The timer's thread also sends the keepalives, so a flood must not give it a timeout for every write.
+        // Start a timer only if the writes ahead may outlast this one's deadline. The timer's thread also sends the
+        // keepalives, so a flood of writes must not burden it with a timeout for each.
         if (excessNanos > TOLERANCE_NANOS) {
             Runnable cancel = platform.after(call.leftNanos(), () -> failIfWaiting(write, Operation.tooLate()));
             write.answered.whenComplete((done, failure) -> cancel.run());
@@ -207,7 +218,10 @@ final class WriteOrder {
                 });
     }
 
-    /** Lets no write wait for a call in flight any more, because it has ended, or has begun a function that may be slow. */
+    /**
+     * Stops counting a call as in flight, so that the key's later writes don't wait for it. Called when the call has
+     * ended, or has started a function that may be slow.
+     */
     void release(Operation<?> call, Bytes key) {
         synchronized (this) {
             Lane lane = lanes.get(key);
@@ -221,7 +235,10 @@ final class WriteOrder {
         advance(key);
     }
 
-    /** Sends the writes whose turn has come. One thread at a time does so, in a loop, however many there are. */
+    /**
+     * Sends the key's waiting writes in order, until one of them can't be sent yet. Only one thread does so at a time,
+     * and it uses a loop, so that a long queue can't overflow the stack.
+     */
     private void advance(Bytes key) {
         for (Write<?> next = next(key, false); next != null; next = next(key, true)) {
             send(next);
