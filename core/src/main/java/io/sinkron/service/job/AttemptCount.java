@@ -9,11 +9,12 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Counts the attempts at a job's tick in the cluster. The count is stored as the last tick of a second name, whose
- * value combines the job's tick and the attempt's number. Callers write it under the job's lock before the attempt
- * begins, so an attempt counts even if it kills its process.
+ * Counts, in the cluster, the attempts to run one tick of a job. A <em>tick</em> is the number that identifies a run,
+ * usually its scheduled time. The cluster stores the last tick of every name, so the count is kept as the last tick of
+ * a second name, with the value {@code tick * LIMIT + attempt}. Callers record an attempt under the job's lock before
+ * it begins, so it counts even if it kills its process.
  *
- * @param name the second name
+ * @param name the second name, under which the count is stored
  */
 @NullMarked
 public record AttemptCount(String name) {
@@ -23,7 +24,7 @@ public record AttemptCount(String name) {
     /**
      * An attempt that has begun.
      *
-     * @param number from 1; 0 if the tick has begun, but none of its attempts counts
+     * @param number the attempt's number, starting at 1; 0 if the tick has begun but no attempt is counted yet
      * @param beganMillis when the attempt was counted, in cluster time
      */
     public record Attempt(int number, long beganMillis) {}

@@ -3,10 +3,13 @@ package io.sinkron.service.job;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
-/** Describes an exception for a job's record. It omits messages, which would carry secrets to disks and monitors. */
+/**
+ * Describes an exception for a job's record. It omits the exception's message, which could leak secrets to the members'
+ * disks and to monitoring systems.
+ */
 @NullMarked
 public final class FailureText {
-    /** Causes can form a cycle. */
+    /** Limits the search for the root cause, because a chain of causes can be circular. */
     private static final int MAX_CAUSES = 20;
 
     private FailureText() {}

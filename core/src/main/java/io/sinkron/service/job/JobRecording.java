@@ -11,6 +11,9 @@ public interface JobRecording {
     /** Returns the node's recorder. */
     JobRecorder recorder();
 
-    /** Takes a job's lock if it is free. Like the request for a tick, this one overtakes a backlog of acquires. */
+    /**
+     * Acquires a job's lock if it is free. Unlike an ordinary request, this one isn't held back when the node is
+     * overloaded, because the job would miss its run.
+     */
     Optional<LockHandle> tryLockForJob(LockRequest request);
 }

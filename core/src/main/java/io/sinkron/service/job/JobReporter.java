@@ -28,14 +28,15 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the cluster's record of one job of this process up to date, and passes on requests for a rerun. No method waits
- * for the cluster or throws its refusals. Thread-safe.
+ * Keeps the cluster's record of one job up to date with this process's schedule and runs, and polls the record for an
+ * operator's request to rerun the job. No method waits for the cluster, or throws if the cluster refuses a report.
+ * Thread-safe.
  */
 @NullMarked
 public final class JobReporter {
     private static final String HOST = storable(System.getenv().getOrDefault("HOSTNAME", ""), NodeId.MAX_LENGTH);
 
-    /** How long a job makes no report after the cluster had no room for its record. */
+    /** How long reporting pauses after the cluster had no room for the job's record. */
     private static final long NO_ROOM_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private final JobRecorder recorder;
@@ -50,7 +51,7 @@ public final class JobReporter {
     private long plannedMillis;
     private long seenRequestStamp;
 
-    /** The only report that is repeated until the cluster has answered. */
+    /** The most recent run. Only its report is retried after a refusal, because it supersedes the earlier ones. */
     private volatile @Nullable JobRun latest;
 
     /** A run in progress. */
@@ -72,7 +73,7 @@ public final class JobReporter {
      * Announces the job and reads its record regularly, until {@link #stopWatching}.
      *
      * @param onRequest is called once for each request for a rerun, on the node's timer. It is called even if another
-     *     instance has started the run, so that this one can wait to take over
+     *     instance has started the run, so that this instance can take over if that one fails
      * @throws IllegalArgumentException if this node can't have a job of this name
      */
     public void watch(Consumer<JobStatus> onRequest) {
@@ -83,7 +84,7 @@ public final class JobReporter {
         recorder.startPolling(read);
     }
 
-    /** Ends the reads. Runs are still reported. */
+    /** Stops polling the job's record. Runs are still reported. */
     public void stopWatching() {
         onRequest = null;
         recorder.stopPolling(read);
@@ -120,7 +121,7 @@ public final class JobReporter {
 
     private void report(JobRun run) {
         synchronized (this) {
-            // A run that has lost its lock may end after its successor.
+            // A run that has lost its lock may end after its successor, and must not replace it as the latest run.
             if (latest == null || run.fencingToken() >= latest.fencingToken()) {
                 latest = run;
             }
@@ -177,7 +178,8 @@ public final class JobReporter {
         }
         quietUntilNanos = platform.nanos();
         JobPlan own = currentPlan();
-        // A timer that is stuck at a past tick must not replace the plan of one that has moved on.
+        // Report this instance's next tick only if it is in the future. Otherwise a timer that is stuck at a past tick
+        // would overwrite the plan of another instance that has moved on.
         boolean hasOtherTick =
                 own.periodMillis() == 0 && !own.equals(stored.plan()) && own.nextMillis() > platform.wallMillis();
         if (hasOtherTick || own.periodMillis() != stored.plan().periodMillis()) {
@@ -194,7 +196,10 @@ public final class JobReporter {
         return isNew;
     }
 
-    /** The round trip replaces unpaired surrogates, for which the cluster would refuse the report. */
+    /**
+     * Truncates a text for a report. Encoding it to UTF-8 and back replaces unpaired surrogates, for which the cluster
+     * would refuse the report.
+     */
     private static String storable(String text, int maxBytes) {
         return Utf8.truncate(new String(text.getBytes(UTF_8), UTF_8), maxBytes);
     }

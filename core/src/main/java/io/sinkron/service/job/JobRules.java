@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
-/** The rules that the node's timers share with the jobs of the Spring starter. */
+/**
+ * The rules for scheduled jobs that the node's timers share with the Spring starter. A <em>tick</em> identifies one run
+ * of a job by its scheduled time. The cluster grants each tick once, and refuses ticks before the job's last one.
+ */
 @NullMarked
 public final class JobRules {
     /** How far a tick may be ahead of the members' wall clocks. */
@@ -21,8 +24,9 @@ public final class JobRules {
     private JobRules() {}
 
     /**
-     * Returns whether a request for a tick has failed for a reason that may pass. The caller should then repeat it: the
-     * cluster gives the tick of such a request back, and other processes may have skipped the tick meanwhile.
+     * Returns whether a request for a tick has failed for a reason that may be temporary. The caller should then retry.
+     * If the failed request was granted, the cluster makes its tick available again, but other processes may already
+     * have skipped that tick, so none of them would run it.
      */
     public static boolean mayPass(RuntimeException failure) {
         return (failure instanceof SinkronException refused && refused.isRetryable())
@@ -42,11 +46,14 @@ public final class JobRules {
         return membersTime(status, ownMillis).filter(time -> tick.isAfter(time.plus(MAX_LEAD)));
     }
 
-    /** Returns the median, or the later of the two middle clocks. The cluster's own time may stay behind all of them. */
+    /**
+     * Returns the median of the members' wall clocks (the later one, if there are two), or empty if a clock is unknown.
+     * Cluster time is no substitute, because it may lag behind all wall clocks.
+     */
     private static Optional<Instant> membersTime(NodeStatus status, long ownMillis) {
         List<Member> members = status.view().members();
         if (members.stream().anyMatch(member -> member.clockGapMillis().isEmpty())) {
-            // A leader of release 0.2.0 doesn't pass on what the other members announce.
+            // A leader of release 0.2.0 doesn't report the other members' clocks, so the median can't be computed.
             return Optional.empty();
         }
         return members.stream()

@@ -8,17 +8,20 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
-/** The candidates and the timers of jobs in a session or at a node, which end with it. Thread-safe. */
+/**
+ * Tracks the election candidates and job timers of one session or node, so that they can be stopped when that session
+ * or node ends. Thread-safe.
+ */
 @NullMarked
 final class Candidates {
     private final Set<Supplier<CompletableFuture<Void>>> running = new LinkedHashSet<>();
     private boolean isOver;
 
     /**
-     * Starts a candidate or a timer. After {@link #end} it ends at once.
+     * Starts a candidate or a timer. If {@link #end} has already been called, it is stopped immediately.
      *
-     * @param start starts it, and takes the step to run at its end
-     * @param end ends it; done when its task has returned
+     * @param start starts it, and receives a callback to run when it has ended
+     * @param end stops it, and returns a future that completes when its task has returned
      */
     void start(Consumer<Runnable> start, Supplier<CompletableFuture<Void>> end) {
         if (!add(end)) {
@@ -36,7 +39,7 @@ final class Candidates {
         running.remove(end);
     }
 
-    /** Ends all of them; done when their tasks have returned. */
+    /** Stops all candidates and timers. The future completes when their tasks have returned. */
     CompletableFuture<Void> end() {
         List<Supplier<CompletableFuture<Void>>> all;
         synchronized (this) {

@@ -11,9 +11,11 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The locks that owners in this process hold, wait for, or have lost without closing their handles. This decides whether
- * a request may be re-entrant. The cluster can't: it has forgotten a lost hold, and the node's own sessions follow each
- * other, so they share one object of this class. Thread-safe.
+ * Counts the locks that each owner in this process holds, waits for, or has lost without closing the handle. Any of
+ * these is a <em>claim</em> of the owner on the lock. Thread-safe.
+ *
+ * <p>The counts decide whether a request may re-enter a lock. The cluster can't decide that, because it forgets a lost
+ * lock. A node replaces its session when it expires, so all those sessions share one instance of this class.
  */
 @NullMarked
 final class Claims {
@@ -22,7 +24,7 @@ final class Claims {
 
     /** The number of requests and grants of each owner and lock. */
     private final Map<Key, Integer> open = new HashMap<>();
-    /** The number of lost handles that are not closed, the oldest first. */
+    /** The number of lost but unclosed handles of each owner and lock, oldest entry first. */
     private final Map<Key, Integer> lost = new LinkedHashMap<>();
 
     private record Key(String owner, String lock) {}
@@ -66,12 +68,12 @@ final class Claims {
         count(open, wanted, 1);
     }
 
-    /** Takes a request or grant that the cluster has ended. */
+    /** Stops counting a request or grant, because it has ended. */
     synchronized void remove(Wanted wanted) {
         count(open, wanted, -1);
     }
 
-    /** Notes a lost handle, until {@link #removeLost}. */
+    /** Counts a handle as lost, until {@link #removeLost}. */
     synchronized void addLost(Wanted wanted) {
         count(lost, wanted, 1);
         while (lost.size() > MAX_LOST) {
@@ -79,7 +81,7 @@ final class Claims {
         }
     }
 
-    /** Takes a lost handle that its holder has closed. */
+    /** Stops counting a lost handle, because its holder has closed it. */
     synchronized void removeLost(Wanted wanted) {
         count(lost, wanted, -1);
     }

@@ -13,8 +13,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Tells the cluster that the job of {@code runUntilDone} has returned. It repeats that for as long as the job's lock is
- * held, and releases the lock only afterwards, so that an outage doesn't make another caller run the job again.
+ * Records in the cluster that a job of {@code runUntilDone} has finished its tick (the number that identifies the run).
+ * The command is retried for as long as the job's lock is held, and the lock is released only afterwards, so that an
+ * outage doesn't cause another caller to run the job again.
  */
 @NullMarked
 final class FinishedTick {
@@ -37,7 +38,9 @@ final class FinishedTick {
         this.tick = tick;
     }
 
-    /** Counts the tick and closes the lock. An interrupt doesn't end the wait, since the work is done. */
+    /**
+     * Records the tick as done and releases the lock. Interrupts are ignored, because the job's work is already done.
+     */
     void count() {
         attempt(Outcome.LOST);
         if (!calls.platform()
@@ -53,7 +56,11 @@ final class FinishedTick {
         }
     }
 
-    /** @param withoutLock the outcome if the lock is lost: unknown once an attempt has had no answer */
+    /**
+     * Sends the command, and retries until the cluster accepts it or the lock is lost.
+     *
+     * @param withoutLock the outcome if the lock has been lost: {@code UNKNOWN} once an attempt may have taken effect
+     */
     private void attempt(Outcome withoutLock) {
         if (!lock.isValid()) {
             outcome.complete(withoutLock);

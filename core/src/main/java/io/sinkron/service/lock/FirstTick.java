@@ -13,12 +13,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Leaves a trace of a job's first run. A new timer makes up only for a tick that follows the last one. So if the name
- * has no last tick, the run records the millisecond before its own.
+ * Records that a job's first run has started, so that the run is repeated if its process dies. A <em>tick</em>
+ * identifies a run by its scheduled time. A new timer catches up on a missed tick only if the cluster has an earlier
+ * tick of the job. If the job has none yet, this class therefore records the millisecond before the run's own tick.
  */
 @NullMarked
 final class FirstTick {
-    /** How long the job waits for the record. It holds its lock, so an outage must not keep it from its work. */
+    /**
+     * How long the job waits for the tick to be recorded. It already holds its lock, so an outage must not delay it.
+     */
     private static final Duration PATIENCE = Duration.ofSeconds(1);
 
     private final Calls calls;
@@ -32,9 +35,13 @@ final class FirstTick {
         this.tick = tick;
     }
 
-    /** Waits briefly, and goes on in the background while the lock is held. A late record replaces no later tick. */
+    /**
+     * Records the earlier tick if the job has none. Waits for at most {@link #PATIENCE}, and then continues in the
+     * background while the lock is held. That is safe, because a late command never replaces a later tick.
+     */
     void recordIfFirst() {
-        // The member has applied the grant, so its own state is recent enough, and later runs add nothing to the log.
+        // A stale read is enough, because the member has already applied this lock's grant. It also spares all later
+        // runs a log entry.
         LockCommand read = new LockCommand.ReadTicks(lock.name(), "", 1);
         untilAnswered((id, deadline) -> new Call.ReadStale(id, deadline, read), this::recordUnlessListed);
         calls.platform().awaitUninterruptibly(settled, PATIENCE.toNanos());

@@ -6,19 +6,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 
-/** A handle as the library sees it. */
+/** A lock handle with the additional methods that the library needs internally. */
 @NullMarked
 interface Grant extends LockHandle {
-    /** Returns the owner of the hold at the cluster. */
+    /** Returns the owner under which the cluster has granted the lock. */
     LockOwner owner();
 
     /** Returns the label of the request, which by default names its node and thread. */
     String label();
 
-    /** Makes this the lock of a job, which gets these answers from {@link #isStopRequested}. */
+    /** Sets the check that {@link #isStopRequested} uses, for a lock under which a job runs. */
     void stopWhen(BooleanSupplier isRequested);
 
-    /** Gives the lock back as if it had never been granted. */
+    /** Releases the lock as if it had never been granted. */
     void revoke();
 
     /** Returns a future that completes at the lock's loss, on a thread of the library. */

@@ -69,7 +69,8 @@ final class JobControls implements JobAdministration {
     private CompletableFuture<JobStatus> control(String name, JobAction action, CallOptions options) {
         return Calls.checked(() -> {
             Operation<JobStatus> control = calls.begin(options);
-            // The command must not reach an older member or its log. The read is refused in those cases.
+            // Read the job first. The read is refused if the member or the cluster's feature level is too old for job
+            // records, and the command must not be sent in that case.
             control.send(read(name), found -> {
                 Refusals.expect(found, LockAnswer.JobView.class);
                 LockCommand command = new LockCommand.ControlJob(

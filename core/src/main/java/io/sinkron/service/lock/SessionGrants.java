@@ -20,8 +20,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Takes locks in one session, and keeps their handles until they are released. A handle is made on the node's thread,
- * in the order of the log. So a loss that the node reports later finds it. Thread-safe.
+ * Acquires locks in one session, and keeps their handles until they are released. Each handle is created on the node's
+ * thread, in log order, so it is always registered before the node can report the loss of its lock. Thread-safe.
  */
 @NullMarked
 final class SessionGrants implements GrantHandle.Session {
@@ -51,7 +51,10 @@ final class SessionGrants implements GrantHandle.Session {
                         why.getMessage()));
     }
 
-    /** Ends all grants and acquires, because the session is over. Each future is done when a holder has been told. */
+    /**
+     * Ends all grants and pending acquires, because the session is over. Returns one future per handle, which completes
+     * when its holder has been notified of the loss.
+     */
     List<CompletableFuture<Void>> end() {
         List<CompletableFuture<Void>> told = new ArrayList<>();
         for (GrantHandle handle : held.values()) {
@@ -63,9 +66,10 @@ final class SessionGrants implements GrantHandle.Session {
         return told;
     }
 
-    /** Marks the handles as lost that a concurrent {@link #end} has not reached yet. */
+    /** Marks as lost those handles that a concurrent {@link #end} has not reached yet. */
     void loseRest() {
-        // Each close of a lost handle comes here, and a walk over an emptied map would still visit all its slots.
+        // This runs whenever a lost handle is closed, and iterating over an emptied map would still visit all its
+        // slots.
         if (!held.isEmpty()) {
             for (GrantHandle handle : held.values()) {
                 var unused = handle.lose();
@@ -83,7 +87,7 @@ final class SessionGrants implements GrantHandle.Session {
         held.remove(grant);
     }
 
-    /** The cluster has ended a grant, or one of its locks. */
+    /** Marks a handle as lost, because the cluster has released one or all of its locks. */
     void revoked(CommandId grant) {
         GrantHandle handle = held.get(grant);
         if (handle != null) {
@@ -91,7 +95,11 @@ final class SessionGrants implements GrantHandle.Session {
         }
     }
 
-    /** The cluster has only these grants left, each with so many locks. */
+    /**
+     * Marks as lost every handle that has fewer locks at the cluster than it was granted.
+     *
+     * @param grants the grants that the cluster still has, each with its number of locks
+     */
     void revokedExcept(Map<CommandId, Integer> grants) {
         held.forEach((grant, handle) -> {
             if (grants.getOrDefault(grant, 0) < handle.locks()) {
@@ -108,12 +116,12 @@ final class SessionGrants implements GrantHandle.Session {
     }
 
     /**
-     * Takes locks as the next step of an operation, which ends with their handle.
+     * Acquires locks as the next step of an operation, and completes the operation with their handle.
      *
-     * @param onRefusal ends the operation instead, or goes on with it
+     * @param onRefusal called instead if the request fails; it must fail the operation or make a further step
      */
     void acquire(Operation<Grant> operation, Wanted wanted, Consumer<RuntimeException> onRefusal) {
-        // The answer that opened this session has brought the cluster's level.
+        // The cluster's feature level is known here, because it came with the answer that opened this session.
         int level = calls.port().status().level();
         int needed = wanted.isUntilDone() ? FeatureLevel.V3 : FeatureLevel.V2;
         if (wanted.tick().isPresent() && level < needed) {
@@ -133,7 +141,7 @@ final class SessionGrants implements GrantHandle.Session {
                 : claims.objection(wanted).map(SinkronException.class::cast);
     }
 
-    /** An acquire under way. It ends once: by its answer, or by an {@linkplain #objection objection}. */
+    /** A pending acquire. It ends exactly once: with its answer, or with an {@linkplain #objection objection}. */
     private final class Acquire {
         private final Operation<Grant> operation;
         private final Wanted wanted;

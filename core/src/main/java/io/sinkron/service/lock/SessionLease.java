@@ -19,10 +19,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Keeps a session alive, and knows how long it is valid. A keepalive is sent every third of the time to live, on the
- * library's threads. The session is valid until its time to live has passed since the last successful keepalive was
- * <em>sent</em>, less a margin. So this side knows of a loss before the cluster may give the locks to others.
- * Thread-safe.
+ * Keeps a session alive, and tracks how long it is valid. A keepalive is sent every third of the time to live, on the
+ * library's threads. The session counts as valid for its time to live minus a margin, measured from when the last
+ * successful keepalive was <em>sent</em>. This process therefore notices a loss before the cluster can grant the locks
+ * to others. Thread-safe.
  */
 @NullMarked
 final class SessionLease {
@@ -46,8 +46,8 @@ final class SessionLease {
      *
      * @param askedNanos when the cluster was asked to open the session
      * @param isOver whether the session has ended in this process
-     * @param onEndAtCluster ends the session, because the cluster has
-     * @param onInvalid ends the session unless it is over; runs each time a check finds it invalid
+     * @param onEndAtCluster ends the session in this process when the cluster reports that it has expired
+     * @param onInvalid ends the session if it has not ended yet; runs each time that a check finds the session invalid
      */
     SessionLease(
             Calls calls,
@@ -87,7 +87,10 @@ final class SessionLease {
         return !isOver() && validUntilNanos - platform.nanos() > 0;
     }
 
-    /** As {@link #isValid}, but if this returns false, all handles are lost already. The timer may be later. */
+    /**
+     * As {@link #isValid}, but also ends an invalid session without waiting for the timer. When this method returns
+     * false, all handles are therefore already marked as lost.
+     */
     boolean checkValid() {
         if (isValid()) {
             return true;
@@ -101,12 +104,12 @@ final class SessionLease {
         return new SessionExpiredException(new LockAnswer.SessionExpired(id));
     }
 
-    /** Ends the session, because the cluster has. */
+    /** Ends the session in this process, because the cluster has reported that it has expired. */
     void endedAtCluster() {
         onEndAtCluster.accept(expired());
     }
 
-    /** Sends a command that ends a grant or the session, once. */
+    /** Sends a command that ends a grant or the session. It is not retried if it fails. */
     CompletableFuture<Done> replicate(LockCommand command) {
         return calls.inside(
                 Request.replicate(command), CallOptions.DEFAULT, answer -> Refusals.expect(answer, Done.class));
@@ -151,7 +154,10 @@ final class SessionLease {
                 });
     }
 
-    /** A loss that could have been seen is final: the holders may have acted on it. */
+    /**
+     * Extends the validity after a successful keepalive, unless it has already run out. A lapsed session never becomes
+     * valid again, because its holders may have acted on the loss.
+     */
     private synchronized void extendedFrom(long sentNanos) {
         if (isValid()) {
             validUntilNanos = sentNanos + ttlNanos - marginNanos();
@@ -161,7 +167,8 @@ final class SessionLease {
     /** Reports the session as lost when its time is over, with or without an answer of the cluster. */
     private void watch() {
         if (checkValid()) {
-            // The timer stands still while the machine is suspended; the clock doesn't.
+            // Check again after one margin at the latest, because timers stop while the machine is suspended, whereas
+            // the clock keeps running.
             cancelWatch = platform.after(Math.min(validUntilNanos - platform.nanos(), marginNanos()), this::watch);
         }
     }

@@ -5,7 +5,7 @@ import io.sinkron.service.Calls;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 
-/** The application's side of a session that it has opened. Thread-safe. */
+/** The {@link LockSession} that an application gets when it opens a session of its own. Thread-safe. */
 @NullMarked
 public final class SessionLocks extends ThreadLocks implements LockSession {
     private final KeptSession session;
@@ -15,7 +15,7 @@ public final class SessionLocks extends ThreadLocks implements LockSession {
         this.session = session;
     }
 
-    /** Returns the library's side. */
+    /** Returns the internal session that this object wraps. */
     public KeptSession kept() {
         return session;
     }

@@ -19,29 +19,34 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Tells of scheduled jobs that are refused because a <em>later</em> tick has run. One such refusal is a late timer, and
- * a finding. If the caller's ticks keep growing and stay far below a last tick that doesn't change, a wrong clock has
- * used a tick of the future, and the job runs nowhere. Then the caller gets an exception. Thread-safe.
+ * Reports scheduled jobs that are refused because a <em>later</em> tick has already run. A <em>tick</em> is the number
+ * that identifies a run, usually its scheduled time. Thread-safe.
+ *
+ * <p>A single refusal suggests a late timer, and is only reported as a finding. If the caller's ticks keep growing but
+ * stay far below a last tick that doesn't change, then a process with a wrong clock has used a tick in the future, and
+ * the job runs nowhere. In that case the caller gets an exception.
  */
 @NullMarked
 final class SkippedJobs {
     private static final int MAX_JOBS = 1_000;
     private static final int TICKS_TO_FAIL = 3;
 
-    /** A timer that catches up after a pause fires its old ticks within this time. */
+    /**
+     * Refusals must span more than this time to count, because a timer fires its old ticks in a burst after a pause.
+     */
     private static final long BURST_NANOS = Duration.ofSeconds(1).toNanos();
 
-    /** A job that will reach the last tick within this time is left to do so. */
+    /** A job isn't considered stuck if its ticks will catch up with the last tick within this time. */
     private static final long NEAR_NANOS = Duration.ofMinutes(1).toNanos();
 
     private static final CallOptions BRIEFLY = CallOptions.DEFAULT.within(Duration.ofSeconds(1));
 
     private final Calls calls;
 
-    /** By the jobs' names, oldest first. */
+    /** The refusals of each job, by its name; the job with the oldest refusal comes first. */
     private final Map<String, Skips> jobs = new LinkedHashMap<>();
 
-    /** The growing ticks that were refused in a row for one last tick. */
+    /** A series of consecutive refusals with growing ticks, all caused by the same last tick. */
     private record Skips(LastTick last, long firstTick, long firstNanos, long latestTick, int count) {
         boolean isStuck(long now) {
             double nanosATick = (now - firstNanos) / ((double) latestTick - (double) firstTick);
@@ -62,7 +67,9 @@ final class SkippedJobs {
         this.calls = calls;
     }
 
-    /** Notes that a job was not refused for a later tick. */
+    /**
+     * Forgets a job's refusals and resolves its finding, because its latest request wasn't refused for a later tick.
+     */
     void goesOn(String job) {
         if (remove(job)) {
             calls.port().resolved(FindingCode.RUN_ONCE_REFUSED, job);
@@ -74,16 +81,16 @@ final class SkippedJobs {
     }
 
     /**
-     * Notes that the cluster has refused a tick as past. Blocks for a read of the node's own state.
+     * Handles the refusal of a tick that the cluster considers past. Blocks while it reads the job's last tick.
      *
-     * @throws SinkronException if a tick of the future has stopped the job
+     * @throws SinkronException if the job is stuck behind a tick in the future
      */
     void refused(String job, long tick) {
         Optional<LastTick> later;
         try {
             later = lastTick(job).filter(last -> last.tick() > tick);
         } catch (SinkronException unknown) {
-            return; // The refusal stands; the next one tells its cause.
+            return; // The run is still skipped; the cause is looked up again at the next refusal.
         }
         if (later.isEmpty()) {
             goesOn(job);

@@ -22,16 +22,18 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A span of cluster time that one process has for itself: the minimum hold time of a lock. The turns at one lock never
- * overlap, and are granted in order. The holder releases the lock early, so that its death delays no later turn.
+ * An exclusive time slot, with which the consumers of a queue share a rate limit. A turn is the minimum hold time of a
+ * lock, so the turns of one lock never overlap, and are granted in order. The holder releases the lock early, and the
+ * cluster keeps it closed until the turn is over. The holder's death then delays no later turn.
  *
- * <p>A turn that waits for long reads its lock, about once for each turn before it, and clears two obstacles:
+ * <p>A turn that has to wait long reads its lock about once per preceding turn, and removes two obstacles:
  *
  * <ul>
- *   <li>A holder that doesn't release the lock is probably dead, and its session may live for long. Its hold is
- *       released, and its minimum time stays.
- *   <li>A turn that is longer than those of all waiters comes from a slower rate that has no consumer any more. The first
- *       waiter ends it, after its own interval. Each owner's name tells the longest turn of its rate for that.
+ *   <li>A holder that doesn't release the lock is probably dead, and its session may take long to expire. Its lock is
+ *       released, but its minimum hold time stays in force.
+ *   <li>A turn that is longer than those of all waiters comes from a slower rate that has no consumer any more. The
+ *       first waiter ends it after waiting for the length of its own longest turn. For this comparison, each
+ *       waiter's owner name encodes its longest turn.
  * </ul>
  *
  * <p>Thread-safe.
@@ -43,7 +45,7 @@ public final class Turn {
 
     private static final long LOOK_MILLIS = LOOK_AFTER.toMillis();
 
-    /** How long a holder may keep the lock. */
+    /** How long a holder may keep the lock before waiters assume that it is dead. */
     private static final long HOLDER_MILLIS = 2_000;
 
     private static final Pattern OWNER = Pattern.compile("turn-\\d+-of-(\\d{1,12})-ms");
@@ -56,10 +58,10 @@ public final class Turn {
     private Runnable cancelLook = () -> {};
 
     /**
-     * Asks for a turn, and waits in line without a limit.
+     * Requests a turn, which waits in the lock's queue without a time limit.
      *
-     * @param length 1 ms to 30 days
-     * @param longest the longest turn that the caller's rate has
+     * @param length the length of this turn, from 1 ms to 30 days
+     * @param longest the longest turn that the caller requests at its rate
      */
     public Turn(Calls calls, KeptSession session, String lock, Duration length, Duration longest) {
         this.calls = calls;
@@ -76,22 +78,26 @@ public final class Turn {
         var unused = acquire.end().whenComplete((grant, error) -> stopLooking());
     }
 
-    /** Returns the grant of the turn, or the failure of its wait. Completes on the library's threads. */
+    /** Returns a future that completes when the turn is granted, on one of the library's threads. */
     public CompletableFuture<Void> granted() {
         return acquire.end().thenAccept(grant -> {});
     }
 
-    /** Keeps the granted turn for its length, and releases its lock. */
+    /** Uses the granted turn: releases the lock, which the cluster keeps closed for the turn's length. */
     public void use() {
         var unused = Waits.join(acquire.end()).closeAsync();
     }
 
-    /** Leaves the line, or lets the next turn begin at once. Not after {@link #use}. */
+    /** Stops waiting or, if the turn was granted, lets the next one begin at once. Don't call it after {@link #use}. */
     public void giveUp() {
         acquire.revoke();
     }
 
-    /** @param before the lock at the previous look; null if there was none, or it has failed */
+    /**
+     * Schedules the next read of the lock, unless the wait has ended.
+     *
+     * @param before the lock's state at the previous read; null if there was no such read, or if it failed
+     */
     private synchronized void lookIn(long millis, @Nullable LockView before) {
         if (!acquire.end().isDone()) {
             cancelLook = calls.platform().after(TimeUnit.MILLISECONDS.toNanos(millis), () -> look(before));
@@ -114,7 +120,10 @@ public final class Turn {
                 });
     }
 
-    /** Clears an obstacle that two looks in a row have seen. Returns the milliseconds until the next look. */
+    /**
+     * Removes one of the obstacles that the class comment lists, if two consecutive reads of the lock have shown it.
+     * Returns the milliseconds until the next read.
+     */
     private long clearWay(@Nullable LockView before, LockView view) {
         if (!view.holders().isEmpty()) {
             Holder holder = view.holders().get(0);
@@ -139,7 +148,10 @@ public final class Turn {
         return view.keptMillis() > longestMillis + LOOK_MILLIS;
     }
 
-    /** Only the first waiter may end a turn. Two that did so would end the turn of the first one, too. */
+    /**
+     * Whether this waiter may end the current turn early. Only the first waiter may, because a second one would end the
+     * turn that the first has just been granted.
+     */
     private boolean mayEnd(LockView view) {
         return isOfSlowerRate(view)
                 && !view.waiters().isEmpty()
@@ -147,7 +159,10 @@ public final class Turn {
                 && view.waiters().stream().allMatch(waiter -> longestMillis(waiter) < view.keptMillis());
     }
 
-    /** A consumer of release 0.3.0 doesn't tell its rate, so any turn may be its own. */
+    /**
+     * Returns a waiter's longest turn, as encoded in its owner name. Consumers of release 0.3.0 don't encode it, so
+     * their turns are assumed to have any length.
+     */
     private static long longestMillis(Waiter waiter) {
         Matcher name = OWNER.matcher(waiter.owner().name());
         return name.matches() ? Long.parseLong(name.group(1)) : Long.MAX_VALUE;

@@ -21,14 +21,15 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The locks that one acquire takes. The factories check them.
+ * The locks that one acquire call requests, and its options. The factory methods validate them.
  *
- * @param requests one, or several to be taken in one step; owner, wait, label and deadlock policy are those of the first
+ * @param requests one lock, or several to be acquired atomically; the owner, wait, label and deadlock policy of the
+ *     first apply to all
  * @param isForAll whether the request came from {@code lockAll}, even if it names only one lock
- * @param permits makes a lock a semaphore; 0 for an ordinary one
- * @param askedWait the caller's wait; the first request has the part of it that is left
- * @param tick the tick of a job that runs once; empty for other requests
- * @param isUntilDone whether the tick counts only when its job has returned
+ * @param permits the number of permits if the lock is a semaphore; 0 for an ordinary lock
+ * @param askedWait the wait that the caller asked for; the first request's {@code maxWait} is what remains of it
+ * @param tick the number that identifies a job's run, for {@code runOnce} and {@code runUntilDone}; otherwise empty
+ * @param isUntilDone whether the tick is used up only when its job has returned
  * @param isEssential as in {@link Call.Replicate}
  */
 @NullMarked
@@ -40,7 +41,10 @@ record Wanted(
         OptionalLong tick,
         boolean isUntilDone,
         boolean isEssential) {
-    /** The limit for waits that have none, 100 years. Differences of two such deadlines still fit a {@code long}. */
+    /**
+     * The wait that stands in for "no limit": 100 years. In nanoseconds, the difference between two such deadlines
+     * still fits a {@code long}.
+     */
     static final Duration LONGEST_WAIT = Duration.ofDays(36_500);
 
     private static final int MAX_LABEL_CHARACTERS = 40;
@@ -50,7 +54,7 @@ record Wanted(
         return checked(List.of(request), false, 0, LockRequest.MAX_WAIT);
     }
 
-    /** Returns the request of a job with a tick. A job that must get done may wait for any time. */
+    /** Returns the request for one tick of a job. With {@code isUntilDone}, the wait may be of any length. */
     static Wanted once(LockRequest request, long tick, boolean isUntilDone) {
         if (request.mode() != LockMode.EXCLUSIVE) {
             throw Arguments.bad(
@@ -61,12 +65,19 @@ record Wanted(
         return new Wanted(lock.requests(), false, 0, lock.askedWait(), OptionalLong.of(tick), isUntilDone, false);
     }
 
-    /** Returns a request whose wait has no limit. A wait that is repeated would lose its place in the line. */
+    /**
+     * Returns a request that may wait up to {@link #LONGEST_WAIT}. Repeating a shorter wait would not be equivalent,
+     * because the request would lose its place in the lock's queue.
+     */
     static Wanted patient(LockRequest request) {
         return checked(List.of(request), false, 0, LONGEST_WAIT);
     }
 
-    /** @param field names the list in a refusal */
+    /**
+     * Returns a request for several locks.
+     *
+     * @param field the name of the list, for the error message if its size is invalid
+     */
     static Wanted all(String field, List<LockRequest> requests) {
         Arguments.range(field, requests.size(), 1, Limits.MAX_LOCKS_AT_ONCE);
         return checked(List.copyOf(requests), true, 0, LockRequest.MAX_WAIT);
@@ -111,7 +122,7 @@ record Wanted(
         return new Wanted(requests, isForAll, permits, askedWait, tick, isUntilDone, true);
     }
 
-    /** Returns the request with this owner, unless it names one. */
+    /** Returns the request with this owner, unless the request already names an owner. */
     Wanted ownedBy(String owner) {
         return first().owner().isEmpty() ? withFirst(first().owner(owner)) : this;
     }
@@ -126,20 +137,20 @@ record Wanted(
         String label = node + Thread.currentThread().getName();
         int most = Math.max(MAX_LABEL_CHARACTERS, node.length() + MIN_THREAD_CHARACTERS);
         String cut = label.substring(0, Math.min(label.length(), most));
-        // The cut may fall inside a character, whose half this replaces.
+        // The cut may split a surrogate pair. Encoding to UTF-8 and back replaces the remaining half.
         return withFirst(first().label(new String(cut.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8)));
     }
 
-    /** Begins the operation that ends with the handle. */
+    /** Begins the operation whose result is the handle of these locks. */
     Operation<Grant> begin(Calls calls) {
         return calls.<Grant>beginGrant(CallOptions.DEFAULT, askedWait, Grant::revoke)
                 .about(CallSubject.locks(first().lock(), requests.size() - 1));
     }
 
-    /** Returns the request with the part of its wait that is left in the operation from {@link #begin}. */
+    /** Returns the request with its wait reduced to the time that remains in the operation from {@link #begin}. */
     Wanted rest(Operation<Grant> operation) {
         Duration left = Duration.ofNanos(operation.leftNanos()).minus(CallOptions.DEFAULT.timeout());
-        // Commands count whole milliseconds, and the wait must not end early.
+        // Round up, because commands count whole milliseconds and the wait must not end early.
         return withFirst(first().maxWait(left.isNegative() ? Duration.ZERO : Duration.ofMillis(left.toMillis() + 1)));
     }
 
