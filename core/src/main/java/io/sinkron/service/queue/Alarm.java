@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class Alarm {
-    /** Timers stand still while the machine is suspended, and the clock doesn't. */
+    /**
+     * The longest timer delay. Timers stop while the machine is suspended but the clock doesn't, so a long timer could
+     * fire far too late.
+     */
     private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Platform platform;

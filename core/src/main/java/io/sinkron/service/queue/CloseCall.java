@@ -12,25 +12,27 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that closes consumers, and waits for their handlers. Its caller may be a handler itself, so such calls can
- * wait for each other in a circle. The calls of a circle skip each other's handlers, and wait for all others.
+ * A call that closes consumers and waits for their handlers. The caller may itself be a handler, so several such calls
+ * can wait for each other in a cycle. To avoid that deadlock, the calls in a cycle don't wait for each other's
+ * handlers, but still wait for all other handlers.
  *
- * <p>A consumer is identified by the signal at which its closers wait. The calls of all nodes of the process are
- * compared, because a handler may close a consumer of any of them. Thread-safe.
+ * <p>A consumer is identified by the {@link Signal} on which its closers wait. Cycles are detected across all nodes in
+ * the process, because a handler may close a consumer of any of them. Thread-safe.
  */
 @NullMarked
 final class CloseCall {
     private static final ThreadLocal<@Nullable Signal> CONSUMER_OF_THREAD = new ThreadLocal<>();
 
-    /** The calls of handlers that are under way. Guarded by the class. */
+    /** The close calls in progress that were made by handlers. Guarded by the class's monitor. */
     private static final List<Wait> WAITS = new ArrayList<>();
 
-    /** A handler of one consumer waits for the handlers of these. */
+    /** An edge of the wait-for graph: a handler of consumer {@code from} waits for the handlers of {@code to}. */
     private record Wait(CloseCall call, Signal from, Set<Signal> to) {}
 
     /**
-     * The caller, and the handlers of its circles. A handler stays here when its own call has returned: otherwise the
-     * call that wakes last would wait for the rest of the other handlers' work.
+     * The threads that this call doesn't wait for: its own, and those of the handlers in a cycle with it. A handler
+     * stays in the set after its own close call has returned. Otherwise the call that wakes last would wait for the
+     * rest of the other handlers' work.
      */
     private volatile Set<Thread> skipped = Set.of(Thread.currentThread());
 
@@ -72,11 +74,15 @@ final class CloseCall {
         return !skipped.contains(handler);
     }
 
-    /** Breaks the circles that a wait closes. Returns the consumers whose closers must look again. */
+    /**
+     * Adds a wait, and breaks the cycles that it creates. Returns the consumers whose closers must be woken to check
+     * again which handlers they wait for.
+     */
     private static synchronized List<Signal> add(Wait added) {
         WAITS.add(added);
         List<Wait> circle = inCircleWith(added);
-        // A handler that closes only a consumer still needs the node afterwards, so it is the one to give way.
+        // A call that closes the node skips only handlers that also close a node. It still waits for a handler that
+        // closes just a consumer, because that handler needs the node afterwards.
         Set<Thread> all = skippedBy(circle);
         Set<Thread> ofNodes =
                 skippedBy(circle.stream().filter(wait -> wait.call().isOfNode).toList());
@@ -85,7 +91,7 @@ final class CloseCall {
     }
 
     private static Set<Thread> skippedBy(List<Wait> circle) {
-        // The calls of an earlier circle share one set, which is copied once.
+        // The calls of an earlier cycle share one set, so collect the sets by identity to copy each only once.
         Set<Set<Thread>> earlier = Collections.newSetFromMap(new IdentityHashMap<>());
         circle.forEach(wait -> earlier.add(wait.call().skipped));
         Set<Thread> all = new HashSet<>();
@@ -93,7 +99,7 @@ final class CloseCall {
         return all;
     }
 
-    /** Returns the waits that both hold up this one and are held up by it, directly or through others. */
+    /** Returns the waits in a cycle with {@code start}: they delay it and are delayed by it, directly or indirectly. */
     private static List<Wait> inCircleWith(Wait start) {
         Set<Signal> ahead = new HashSet<>(start.to());
         Set<Signal> behind = new HashSet<>(Set.of(start.from()));

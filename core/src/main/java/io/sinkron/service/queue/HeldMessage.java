@@ -6,12 +6,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A message that a subscription has received, with its times by this node's clock. Limits count from before the request
- * that granted them, so they end here before they end in the store. Thread-safe.
+ * A message that a subscription has received, with its deadlines on this node's clock. Each deadline is measured from
+ * when the receive or extension was sent, so it passes here before it passes in the queue's store. Thread-safe.
+ *
+ * <p>A <em>suspect</em> is a message that may have crashed an earlier consumer. A <em>lost</em> delivery is one that
+ * ended without an ack or a reported failure.
  */
 @NullMarked
 final class HeldMessage<T> {
-    /** How long a message stays invisible once its extensions stop. By default, a dead node's session ends earlier. */
+    /**
+     * How long a message stays invisible to other consumers after it was received or last extended. With default
+     * settings, a dead node's session expires sooner, which also returns the message.
+     */
     static final Duration VISIBILITY = Duration.ofSeconds(60);
 
     /** How long a message may wait for a handler. */
@@ -57,7 +63,7 @@ final class HeldMessage<T> {
         return arrivedNanos;
     }
 
-    /** Returns until when no other consumer can get the message, unless the session ends. */
+    /** Returns the time until which no other consumer can get the message, unless the session ends. */
     long untilNanos() {
         return untilNanos;
     }
@@ -67,21 +73,25 @@ final class HeldMessage<T> {
         untilNanos = sentNanos + SAFE_NANOS;
     }
 
-    /** Whether the delivery or the message's time to live may be over. */
+    /** Whether the delivery's visibility timeout or the message's time to live may have expired. */
     boolean mayHaveExpired(long nowNanos) {
         long deliveredMillis = delivery.visibleUntilMillis() - VISIBILITY.toMillis();
         long lifeNanos = TimeUnit.MILLISECONDS.toNanos(delivery.expiresAtMillis() - deliveredMillis);
         return nowNanos - untilNanos >= 0 || (delivery.expiresAtMillis() != 0 && nowNanos - askedNanos >= lifeNanos);
     }
 
-    /** Whether the message may have crashed a consumer. The counts tell that where the store marks no suspects. */
+    /**
+     * Whether the message may have crashed a consumer. Some stores don't mark suspects, so two lost deliveries also
+     * count.
+     */
     boolean isSuspect() {
         return delivery.isSuspect() || lostDeliveries() >= 2;
     }
 
     /**
-     * Returns how long no other handler may begin while this suspect runs. The time is short at first, because most
-     * suspects are harmless. It grows with each lost delivery, until it covers a crash that comes late.
+     * Returns how long no other handler may start while this suspect is handled, so that a crash can be attributed to
+     * it. The time is short at first, because most suspects are harmless. It triples with each lost delivery, so that
+     * it eventually covers a crash that happens late in the handler.
      */
     long aloneNanos() {
         long nanos = FIRST_ALONE_NANOS;

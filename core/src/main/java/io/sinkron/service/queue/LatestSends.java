@@ -13,14 +13,20 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Chooses how a process makes {@code sendLatest}. It is one write to the store. Where the cluster or its store is
- * below feature level 4, it takes the steps of {@link LatestSend}. The store can't tell the messages of those steps
- * from plain ones. So where a new version follows a plain message, the call cancels the one that the line names.
- * Thread-safe.
+ * Chooses how to perform {@code sendLatest}. Normally, it is a single write to the queue's store. If the cluster or the
+ * store is below feature level 4, {@link LatestSend} emulates it with a plain message, and keeps that message's id in a
+ * cache entry. Thread-safe.
+ *
+ * <p>Emulated messages can remain after an upgrade, and the store can't tell them from other plain messages. If the
+ * store reports that a new message follows a plain one, the call therefore cancels the message named in the cache
+ * entry.
  */
 @NullMarked
 final class LatestSends {
-    /** How long a store that has refused the operation isn't asked again. The queues may move to another store. */
+    /**
+     * How long the emulation is used after the store has refused the operation. The store is then tried again, because
+     * the queues may have moved to another one.
+     */
     private static final long REFUSED_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final Calls calls;
@@ -33,9 +39,9 @@ final class LatestSends {
     }
 
     /**
-     * Returns the application's side of a call, which ends with the message's id.
+     * Starts a send, and returns the application's future, which completes with the message's id.
      *
-     * @param message has the key as its group, and the quiet time as its delay
+     * @param message a message whose group is the key, and whose delay is the quiet time
      */
     CompletableFuture<String> send(String queue, NewMessage message, Duration timeout) {
         Operation<String> call = calls.<String>begin(timeout).about(CallSubject.send(queue));
@@ -48,9 +54,15 @@ final class LatestSends {
                 .future();
     }
 
-    /** @param hasLevel whether the cluster had the level before the call, so that only its store can lack it */
+    /**
+     * Handles the answer to the single write, and falls back to the emulation if the operation is unsupported.
+     *
+     * @param hasLevel whether the cluster had the required feature level before the call; if so, a refusal means that
+     *     the store lacks it
+     */
     private CompletableFuture<String> answered(LatestSend send, Answer answer, boolean hasLevel) {
-        // A client refuses the operation under another name if its member is of an earlier release.
+        // Without the level, any bad request counts as "unsupported", because a client whose member runs an earlier
+        // release refuses the operation with a different field name.
         if (answer instanceof Refusal.BadRequest bad
                 && (!hasLevel || bad.field().equals(NeededLevel.SEND_LATEST.feature()))) {
             if (hasLevel) {

@@ -19,7 +19,7 @@ final class OwnNames {
         return start + (Bytes.utf8(start + queue).size() <= Limits.MAX_NAME_BYTES ? queue : hash(queue));
     }
 
-    /** Returns the line in the unnamed cache that has the last message of a key. */
+    /** Returns the key, in the unnamed cache, at which the emulated {@code sendLatest} notes a key's last message. */
     static Bytes latest(String queue, String key) {
         return CacheKeys.unnamed(Bytes.utf8(PREFIX + "latest:" + hash(queue) + ":" + key));
     }

@@ -13,19 +13,23 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives for a subscription with a rate. Each message needs a permit. A {@link Turn} at the queue's lock brings some
- * permits, and lasts as long as the rate needs to earn them. Locks serve this better than a counter in a cache: their
- * waiters are woken in order, and a full cluster has a reserve for them, so that its backlog can be drained.
+ * Receives messages for a subscription that has a rate limit. Each message needs a <em>permit</em>. A consumer gets a
+ * batch of permits with each {@link Turn}, an exclusive time slot at the queue's rate lock that lasts as long as the
+ * rate takes to earn those permits. A lock suits this better than a counter in a cache: its waiters are woken in order,
+ * and a full cluster keeps a reserve for locks, so its backlog can still be drained.
  *
- * <p>A consumer receives only while it has permits, so it always gets the queue's first message. An idle one watches
- * the queue without taking a message, and joins the line when one is ready. Permits are valid only briefly, because
- * those that consumers had saved up would add to one burst.
+ * <p>A consumer receives only while it has permits, so it always gets the queue's first message. An idle consumer
+ * <em>watches</em> the queue without taking a message, and requests a turn when a message is ready. Permits expire
+ * quickly, because consumers could otherwise save them up and exceed the rate in one burst.
  *
- * <p>Makes one receive at a time; the futures order the accesses to its fields.
+ * <p>Only one receive runs at a time, and the chain of futures orders the accesses to the fields.
  */
 @NullMarked
 final class Pacer {
-    /** A turn brings the permits of this time, so that a high rate costs few commands. Permits are valid as long. */
+    /**
+     * A turn brings at most the permits that the rate earns in this time (but at least one), so that a high rate needs
+     * few lock commands. This is also the longest time for which permits stay valid.
+     */
     private static final long BATCH_MILLIS = 100;
 
     private final Calls calls;
@@ -34,7 +38,10 @@ final class Pacer {
     private final String lock;
     private final Rate rate;
 
-    /** The most permits of a turn. Those of two turns may be used together, so this is half of the burst at most. */
+    /**
+     * The maximum number of permits per turn. The permits of two turns may be used together, so this is at most half of
+     * the rate's messages per period, but at least 1.
+     */
     private final int batch;
 
     private final long validNanos;
@@ -50,7 +57,10 @@ final class Pacer {
 
     private int spent;
 
-    /** How long the last receive after a turn took. Permits outlast a slow link, or its consumer would never begin. */
+    /**
+     * How long the last receive after a turn took. Permits are extended by it, because a consumer on a slow link would
+     * otherwise never get a message before its permits expire.
+     */
     private long roundTripNanos;
 
     private boolean expectsMessages;
@@ -85,7 +95,7 @@ final class Pacer {
         return whole;
     }
 
-    /** Leaves the line. Call it when no receive is under way, and all unwanted messages are back. */
+    /** Gives up any remaining turn. Call it when no receive is running and all unwanted messages have been returned. */
     void close() {
         Turn former = leftOver.getAndSet(null);
         if (former != null) {
@@ -100,8 +110,8 @@ final class Pacer {
     }
 
     /**
-     * Waits until a message is ready. Members of release 0.3.0 can't watch a queue, so beside them the consumer receives
-     * a message and gives it back. Another consumer may overtake that message meanwhile.
+     * Waits until a message is ready. Members of release 0.3.0 don't support watching, so at their feature level the
+     * consumer receives a message and returns it. Another consumer may overtake that message meanwhile.
      */
     private CompletableFuture<Reservation.Result> watch(Reservation whole, KeptSession session, Duration wait) {
         int max = calls.port().status().level() >= NeededLevel.WATCH.level() ? 0 : 1;
@@ -118,7 +128,7 @@ final class Pacer {
         whole.onWithdrawal(turn::giveUp);
         return turn.granted().thenCompose(granted -> {
             whole.onWithdrawal(() -> {});
-            // A short turn is spent at once, so that the next consumer needn't wait for this receive.
+            // Use a short turn immediately, so that the next consumer needn't wait for this receive.
             boolean isShort = length.toMillis() <= BATCH_MILLIS;
             if (isShort) {
                 turn.use();
@@ -138,14 +148,14 @@ final class Pacer {
     }
 
     /**
-     * Returns how many permits the consumer can spend in half of their life, at the speed that it had since the last
-     * turn. Quick handlers with little room so need no turn for each receive, and slow ones waste no permits.
+     * Estimates how many permits the consumer can spend in half of their validity, from its speed since the last turn.
+     * Fast handlers with a small prefetch then don't need a turn for each receive, and slow ones waste no permits.
      */
     private long usablePermits() {
         return Math.min(2L * spent, spent * (validNanos / 2) / Math.max(1, now() - grantedNanos));
     }
 
-    /** Takes the permits of a turn if its receive has brought messages in time. */
+    /** Credits the permits of a turn, but only if the turn's receive has brought messages in time. */
     private void gain(int count, boolean hasMessages) {
         long now = now();
         boolean isInTime = now - grantedNanos <= Math.max(validNanos, 2 * roundTripNanos);
@@ -158,7 +168,8 @@ final class Pacer {
         if (!hasMessages) {
             turn.giveUp();
         } else if (permits == 0) {
-            // The messages came too late. The next turn must find them in the queue.
+            // The messages arrived too late and will be returned. Keep the turn until then, so that the next consumer
+            // finds them in the queue.
             leftOver.set(turn);
         } else {
             if (length.compareTo(Turn.LOOK_AFTER) > 0) {
@@ -168,14 +179,17 @@ final class Pacer {
         }
     }
 
-    /** Stands in line while all handlers are busy. A consumer with a higher rate would end this turn otherwise. */
+    /**
+     * Queues a placeholder turn at the lock, which shows that this rate is still in use while all handlers are busy.
+     * Otherwise a consumer with a higher rate would end the current turn early.
+     */
     private void keepPlace(KeptSession session) {
         Turn place = new Turn(calls, session, lock, Duration.ofMillis(1), lengthFor(batch));
         var unused = place.granted().thenRun(place::giveUp);
         leftOver.set(place);
     }
 
-    /** Spends permits on the messages that have come, or marks them to be given back. */
+    /** Spends permits on the received messages. If the permits don't suffice, marks the messages to be returned. */
     private Reservation.Result spend(Reservation.Result got) {
         int count = got.deliveries().size();
         expectsMessages = count > 0;
@@ -188,7 +202,7 @@ final class Pacer {
         return got;
     }
 
-    /** Returns the time in which the rate earns so many permits, rounded up. */
+    /** Returns the time in which the rate earns {@code count} permits, rounded up. */
     private Duration lengthFor(int count) {
         return Duration.ofMillis((count * rate.period().toMillis() + rate.messages() - 1) / rate.messages());
     }

@@ -3,8 +3,9 @@ package io.sinkron.service.queue;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * How many messages a subscription may hold ahead of its handlers: as many as they begin within half of
- * {@link HeldMessage#HOLD_NANOS} at their recent speed. The other half absorbs the variation. Not thread-safe.
+ * Computes how many messages a subscription may prefetch: as many as its handlers start within half of
+ * {@link HeldMessage#HOLD_NANOS}, at their recent speed. The other half is a margin for changes in speed. Not
+ * thread-safe.
  */
 @NullMarked
 final class PrefetchWindow {
@@ -13,13 +14,13 @@ final class PrefetchWindow {
 
     private static final long TARGET_NANOS = HeldMessage.HOLD_NANOS / 2;
 
-    /** A longer run counts as this, so that a single one closes the window only briefly. */
+    /** Handler times are capped at this value, so that a single slow run shrinks the window only briefly. */
     private static final long LONGEST_SAMPLE_NANOS = 2 * HeldMessage.HOLD_NANOS;
 
-    /** A new sample has this part of the weight in an average. */
+    /** A new sample has a weight of 1/8 in a moving average. */
     private static final int SAMPLE_PART = 8;
 
-    /** By how much the window may grow with each handled message: one quick message doesn't open it wide. */
+    /** How much the window may grow per handled message, so that one fast message doesn't open it fully. */
     private static final int GROWTH = 8;
 
     private final int prefetch;
@@ -29,7 +30,7 @@ final class PrefetchWindow {
 
     private long messageBytes;
 
-    /** The bound that the messages handled since the last {@link #reset} have earned. */
+    /** An upper bound on the window, which grows with each message handled since the last {@link #reset}. */
     private int earned;
 
     /** @param prefetch the upper bound */
@@ -37,12 +38,12 @@ final class PrefetchWindow {
         this.prefetch = prefetch;
     }
 
-    /** Takes the size of a received message. A larger one counts at once, because the next may be as large. */
+    /** Records a received message's size. A size above the average replaces it, because the next may be as large. */
     void received(int bytes) {
         messageBytes = Math.max(bytes, average(messageBytes, bytes));
     }
 
-    /** Takes the time that a handler took. */
+    /** Records how long a handler took for one message. */
     void handled(long nanos) {
         handlerNanos = Math.max(1, average(handlerNanos, Math.min(nanos, LONGEST_SAMPLE_NANOS)));
         earned = Math.min(prefetch, earned + GROWTH);
@@ -57,14 +58,15 @@ final class PrefetchWindow {
         earned = 0;
     }
 
-    /** Whether handlers are known to be so quick that a round trip before each would slow them. */
+    /** Whether the handlers are known to be so fast that a round trip before each message would slow them down. */
     boolean isFast() {
         return handlerNanos != 0 && handlerNanos <= TARGET_NANOS;
     }
 
     /**
-     * Whether a receive should wait until these messages have begun. A receive beside them gets half a window for its
-     * round trip, and one after them a whole window. That is more per second if they take less than half a round trip.
+     * Whether the next receive should be postponed until the {@code waiting} prefetched messages have been started. A
+     * receive that is sent now fetches half a window per round trip, while a postponed one fetches a whole window.
+     * Postponing gives more throughput if the waiting messages take less than half a round trip.
      */
     boolean isTooEarly(int waiting, long roundTripNanos) {
         return handlerNanos != 0 && waiting * handlerNanos <= roundTripNanos / 2;

@@ -9,9 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A receive of a subscription. Unlike a cancelled call, a withdrawn one still ends with its result: the messages that
- * were on their way, or a failure once the node has given those back. So its consumer knows when it may close its
- * session. Thread-safe.
+ * One receive of a subscription, which can be <em>withdrawn</em> to end its wait early. Unlike a cancelled call, a
+ * withdrawn receive still completes: with the messages that were already on their way, or with a failure once the node
+ * has returned them to the queue. The consumer therefore knows when it is safe to close its session. Thread-safe.
  */
 @NullMarked
 final class Reservation {
@@ -23,11 +23,12 @@ final class Reservation {
      * The reserved messages.
      *
      * @param askedNanos when the request for them was sent
-     * @param wasReady whether the queue had a message; a watch brings none even then
-     * @param isPermitted false if the consumer's rate has no room for them, so that they must go back
+     * @param wasReady whether the queue had a message; this can be true without deliveries after a watch, which is a
+     *     receive that only waits for a message
+     * @param isPermitted false if the messages exceed the consumer's rate limit, and must be returned to the queue
      */
     record Result(List<QueueAnswer.Delivery> deliveries, long askedNanos, boolean wasReady, boolean isPermitted) {
-        /** Takes the answer to a receive or a watch; throws the exception of a refusal. */
+        /** Converts the answer to a receive or a watch. Throws the matching exception if the answer is a refusal. */
         static Result of(Answer answer, long askedNanos) {
             if (answer instanceof QueueAnswer.Swept) {
                 return new Result(List.of(), askedNanos, true, true);
@@ -42,12 +43,12 @@ final class Reservation {
         }
     }
 
-    /** Returns the end, which completes on the library's threads. */
+    /** Returns the future of the result, which completes on the library's threads. */
     CompletableFuture<Result> result() {
         return result;
     }
 
-    /** Ends as the last step does. Returns this. */
+    /** Completes this reservation with the result or failure of {@code last}. Returns this reservation. */
     Reservation endWith(CompletableFuture<Result> last) {
         var unused = last.whenComplete((got, error) -> {
             if (error == null) {
@@ -59,7 +60,7 @@ final class Reservation {
         return this;
     }
 
-    /** Sets how the present step's wait is ended, and ends it if that is due already. */
+    /** Sets the action that ends the current step's wait. It runs immediately if this receive is already withdrawn. */
     void onWithdrawal(Runnable step) {
         boolean isDue;
         synchronized (this) {

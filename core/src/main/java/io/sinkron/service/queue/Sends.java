@@ -16,7 +16,7 @@ final class Sends {
 
     private Sends() {}
 
-    /** Returns the random part of a send. */
+    /** Returns a random nonce, by which the store recognizes a repetition of the same send. */
     static Bytes nonce(Calls calls) {
         byte[] nonce = new byte[NONCE_BYTES];
         calls.platform().random().nextBytes(nonce);
@@ -32,8 +32,8 @@ final class Sends {
     }
 
     /**
-     * Whether the bound refuses these messages even in an empty queue. A message with a deduplication id may need no
-     * room, but the refusal shows that at least one message does.
+     * Whether the queue's limits would refuse these messages even if it were empty. A message with a deduplication id
+     * may be a duplicate that needs no room, but the refusal proves that at least one message needs room.
      */
     private static boolean isTooLarge(List<NewMessage> messages, QueueAnswer.QueueFull full) {
         List<NewMessage> certain =

@@ -7,9 +7,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Keeps the tickets of one process's overlapping {@code sendLatest} calls in the order of those calls. Their requests
- * can overtake each other when a connection breaks or the queue's owner changes. A key has an entry only while a call
- * waits for its ticket. Thread-safe.
+ * Keeps the tickets of one process's overlapping {@code sendLatest} calls in the order of those calls. A
+ * <em>ticket</em> is a sequence number from the queue's owner, by which the store decides which message of a key is the
+ * latest. The requests for tickets can overtake each other when a connection breaks or the queue's owner changes. A key
+ * has an entry here only while a call waits for its ticket. Thread-safe.
  */
 @NullMarked
 final class TicketOrder {
@@ -20,7 +21,7 @@ final class TicketOrder {
     /**
      * Returns the ticket for a new call, once the key's earlier calls have theirs.
      *
-     * @param drawn must end without a failure: with the owner's ticket, or with {@link VersionTicket#NONE}
+     * @param drawn must not fail; it completes with the owner's ticket, or with {@link VersionTicket#NONE}
      */
     @SuppressWarnings("FutureReturnValueIgnored") // the removal can't fail
     CompletableFuture<VersionTicket> next(String queue, String group, CompletableFuture<VersionTicket> drawn) {
@@ -31,7 +32,10 @@ final class TicketOrder {
         return ticket;
     }
 
-    /** A raised step stays below all tickets that the owner gives out later. */
+    /**
+     * Returns {@code own}, or a ticket just above {@code earlier} if the two arrived out of order. Only the step is
+     * raised, so the result stays below all tickets that the owner issues later.
+     */
     private static VersionTicket behind(VersionTicket earlier, VersionTicket own) {
         return earlier.isAbove(own)
                 ? new VersionTicket(earlier.epoch(), earlier.series(), earlier.number(), earlier.step() + 1)
