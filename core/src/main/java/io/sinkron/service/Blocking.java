@@ -23,7 +23,9 @@ import org.jspecify.annotations.NullMarked;
 public final class Blocking {
     private Blocking() {}
 
-    /** The end of a call that can't be undone, for a thread that doesn't wait for its answer any more. */
+    /**
+     * The failure reported to an interrupted thread whose call can't be undone, and may therefore still take effect.
+     */
     private record Interrupted() implements Refusal {
         @Override
         public String code() {
@@ -53,12 +55,13 @@ public final class Blocking {
     }
 
     /**
-     * Makes a call and waits for its end, on the calling thread alone: no executor takes part. The wait ends soon after
+     * Makes a call and waits for its result on the calling thread, without using an executor. The wait ends soon after
      * the call's deadline, even if the node is stuck.
      *
-     * @param call returns the future of an {@link Operation}, a stage of one, or a future that is done
+     * @param call returns the future of an {@link Operation}, a stage derived from that future, or a future that is
+     *     done
      * @throws IllegalStateException on a node's own thread, where waiting would stop the node: the call isn't made
-     * @throws SinkronException as the call failed
+     * @throws SinkronException if the call fails
      * @throws CancelledException if the thread is interrupted; the call is cancelled and the interrupt flag stays set
      */
     public static <T> T join(Supplier<CompletableFuture<T>> call) {

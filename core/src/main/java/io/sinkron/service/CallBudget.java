@@ -7,22 +7,23 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Bounds the heap that a node's open calls occupy, and their number. It is checked before a call reaches the
- * node, so a thread that calls in a loop pays for its own refusals. Each concurrent caller may exceed it by one call.
- * Thread-safe.
+ * Limits the number of a node's open (unanswered) calls and the heap that they occupy. The limits are checked on the
+ * caller's thread, before a call reaches the node, so refusing a flood of calls doesn't load the node's own thread.
+ * Checking and charging are not atomic, so each concurrent caller may exceed a limit by one call. Thread-safe.
  */
 @NullMarked
 @SuppressWarnings("EnumOrdinal") // The ordinals only index a private array.
 final class CallBudget {
-    /** What a call's futures, timers and table entries occupy. */
+    /** The estimated heap that one call's futures, timers and table entries occupy, without its payload. */
     static final int CALL_BYTES = 2_048;
 
-    /** A service may always use one part in this many, so that a flood of another one doesn't keep it out. */
+    /** Each service may always use 1/16 of the bytes, so that a flood of calls to another service can't starve it. */
     private static final int RESERVED_PART = 16;
 
     /**
-     * The most open calls of one service, because each that times out costs the node's thread its exceptions. It exceeds
-     * what the mailbox and any service's own limit hold together.
+     * The maximum number of open calls per service. The number is limited because the node's thread has to create
+     * exceptions for every call that times out. It is higher than the node's mailbox capacity plus any service's own
+     * limit.
      */
     static final int MAX_CALLS = 170_000;
 
@@ -34,7 +35,7 @@ final class CallBudget {
         this.maxBytes = maxBytes;
     }
 
-    /** Returns why a further call of a service would be refused. */
+    /** Returns the refusal for a further call to this service, or empty if the budget has room for the call. */
     Optional<Refusal.Overloaded> refusal(ServiceKind service) {
         if (used.get(service.ordinal()) >= maxBytes / RESERVED_PART && total() >= maxBytes) {
             return Optional.of(new Refusal.Overloaded("bytes of open calls", maxBytes));

@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The lock, queue or cache that a call is about. Refusals travel between nodes without that name, so the caller's node
- * adds it to the exception's message. A subject builds no text until a call fails, and refers to no message or cache
- * value, because it lives as long as the call's future. Immutable.
+ * The lock, queue or cache that a call is about, for use in error messages. Refusals travel between nodes without that
+ * name, so the caller's node adds it to the exception's message. A subject lives as long as the call's future, so it
+ * holds no reference to a message or cache value, and builds its text only if the call fails. Immutable.
  */
 @NullMarked
 public final class CallSubject {
@@ -26,7 +26,7 @@ public final class CallSubject {
     /** The place in a refusal's text where the queue's name belongs. */
     private static final Pattern THE_QUEUE = Pattern.compile("[Tt]he queue(?= (?:is|did|has) )");
 
-    /** Finds a text that already says what may have happened. */
+    /** Matches a refusal's text if it already says whether the call may have taken effect. */
     private static final Pattern OUTCOME = Pattern.compile(" may | no effect");
 
     private static final Pattern LINE_BREAKS = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}]");
