@@ -48,7 +48,8 @@ public abstract class AbstractClientBuilder<B> {
     abstract B self();
 
     /**
-     * Names where members listen. One that is up is enough: the client learns the others from it. Required.
+     * Sets the members' addresses. One reachable member is enough, because the client learns the others from it.
+     * Required.
      *
      * <pre>{@code
      * builder.servers("10.0.0.1:7401,10.0.0.2:7401,10.0.0.3:7401");
@@ -65,7 +66,7 @@ public abstract class AbstractClientBuilder<B> {
     }
 
     /**
-     * Names where members listen, as {@link #servers(String...)} does.
+     * Sets the members' addresses, as {@link #servers(String...)} does.
      *
      * @param addresses 1 to 64 of the form {@code host:port}
      * @return this builder
@@ -84,7 +85,8 @@ public abstract class AbstractClientBuilder<B> {
     }
 
     /**
-     * Names the cluster; members of another one are refused. Default {@code sinkron}.
+     * Sets the cluster's name. The client doesn't connect to members of a cluster with another name. Default
+     * {@code sinkron}.
      *
      * @param name 1 to 64 bytes of UTF-8
      * @return this builder
@@ -95,9 +97,9 @@ public abstract class AbstractClientBuilder<B> {
     }
 
     /**
-     * Names this client for people, in sessions, deadlocks and logs. Any number of clients may have the same name:
-     * {@link io.sinkron.cluster.ClusterService#self} is its last 47 characters, a dot, and a random part. Default
-     * {@code client}.
+     * Sets the name that identifies this client in session listings, deadlock reports and logs. Any number of clients
+     * may have the same name: {@link io.sinkron.cluster.ClusterService#self} consists of the name's last 47 characters,
+     * a dot, and a random part. Default {@code client}.
      *
      * @param name 1 to 64 letters, digits, {@code .}, {@code _} and {@code -}
      * @return this builder
@@ -120,7 +122,7 @@ public abstract class AbstractClientBuilder<B> {
     }
 
     /**
-     * Runs the application's code, as in {@link Sinkron.Builder#callbacks}.
+     * Sets the executor that runs the application's code, as in {@link Sinkron.Builder#callbacks}.
      *
      * @param executor may run tasks in any order
      * @return this builder
@@ -131,8 +133,9 @@ public abstract class AbstractClientBuilder<B> {
     }
 
     /**
-     * Sets how long this client's locks outlive its silence, as in {@link Sinkron.Builder#lockTimeToLive}. The client
-     * must find another member within this time when its own dies.
+     * Sets how long this client keeps its locks after the cluster last heard from it, as in
+     * {@link Sinkron.Builder#lockTimeToLive}. The client must find another member within this time when the member that
+     * it is connected to fails.
      *
      * @param time 1 s to 1 h; default 30 s
      * @return this builder
@@ -167,8 +170,8 @@ public abstract class AbstractClientBuilder<B> {
     }
 
     /**
-     * Bounds one request to the cluster. Set it only if the members have another {@link Sinkron.Builder#maxCommandBytes}
-     * than the default.
+     * Limits the size of one request to the cluster. Set it only if the members don't use the default
+     * {@link Sinkron.Builder#maxCommandBytes}.
      *
      * @param bytes the members' value
      * @return this builder

@@ -5,8 +5,8 @@ import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The end of a TLS certificate on which a node depends. A node has a {@linkplain Finding finding} from 30 days before
- * it, or in the last third of the certificate's life if that is shorter. Immutable.
+ * The validity period of a TLS certificate on which a node depends. The node reports a {@linkplain Finding finding}
+ * during the last 30 days of that period, or during its last third if that is shorter. Immutable.
  *
  * @param use the connections that need it, such as {@code transport} or {@code redis}
  * @param isAuthority whether it signs other certificates
@@ -34,7 +34,7 @@ public record CertificateExpiry(String use, boolean isAuthority, String subject,
     }
 
     /**
-     * Creates the end of a certificate whose beginning is unknown. It is a finding in its last 30 days.
+     * Describes a certificate whose start of validity is unknown. A node reports it during its last 30 days.
      *
      * @param use the connections that need it
      * @param isAuthority whether it signs other certificates

@@ -49,7 +49,8 @@ public final class ClusterBackup {
     }
 
     /**
-     * Saves the bytes of a backup as a directory. It is durable, and its checksums are verified, on return.
+     * Saves the bytes of a backup as a directory. When this method returns, the files are on disk and their checksums
+     * have been verified.
      *
      * @param backup the bytes of {@link ClusterService#openBackup}; the caller closes the stream
      * @param directory must be empty, or not exist

@@ -6,14 +6,14 @@ import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
-/** The transport of a node or client that has addresses, and was given no transport. */
+/** Creates the Netty transport for a member or client that was given addresses but no transport. */
 @NullMarked
 final class DefaultTransport {
     /** Completes an error message about a missing transport. */
     static final String ADVICE = "add sinkron-transport-netty to the class path (a module must also require"
             + " io.sinkron.transport.netty), or call transport(…)";
 
-    /** It is found by its name, because the core must not depend on Netty. */
+    /** The class is loaded by name, because the core module must not depend on Netty. */
     private static final String NETTY = "io.sinkron.transport.netty.NettyTransport";
 
     private DefaultTransport() {}

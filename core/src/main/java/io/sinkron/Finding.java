@@ -8,8 +8,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Something that is wrong at a node, or is about to be. A node lists a finding for as long as it holds. Readiness, the
- * log, the metrics and the dashboard all come from that list. Immutable.
+ * Something that is wrong at a node, or is about to be. A node lists a finding for as long as the problem lasts.
+ * Readiness, the log, the metrics and the dashboard all come from that list. Immutable.
  *
  * <pre>{@code
  * for (Finding finding : node.cluster().findings()) {
@@ -61,7 +61,7 @@ public record Finding(
 
     /** How bad a finding is, from the least to the worst. */
     public enum Severity {
-        /** Everything works, but will not go on so, or has no reserve. Look at it within a day. */
+        /** Everything works, but a failure is approaching or there is no reserve left. Investigate within a day. */
         WARNING,
         /** The node serves, but some work is refused or was lost. Look at it at once. */
         ERROR,
@@ -79,9 +79,9 @@ public record Finding(
     }
 
     /**
-     * {@return the same finding about other services}
+     * {@return a copy of this finding that concerns the given services instead}
      *
-     * @param others at least one
+     * @param others the services; at least one
      */
     public Finding withServices(Set<ServiceKind> others) {
         return new Finding(code, severity, others, subject, message, action);

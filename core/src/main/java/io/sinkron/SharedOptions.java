@@ -24,7 +24,7 @@ final class SharedOptions {
         return time;
     }
 
-    /** The default cache takes no more than an eighth of the heap, which the replicated state needs as well. */
+    /** Returns the default cache options, limited to an eighth of the heap to leave room for the replicated state. */
     static CacheOptions fittingCache() {
         CacheOptions all = CacheOptions.DEFAULT;
         return all.withCapacity(

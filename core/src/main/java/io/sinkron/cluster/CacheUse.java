@@ -13,10 +13,10 @@ import org.jspecify.annotations.NullMarked;
  * }</pre>
  *
  * @param name the cache's name; empty for the cache without a name
- * @param entries its entries. An expired one leaves the sizes after about a minute in the replicated state, and after
- *     an eighth of its time to live in Redis
- * @param bytes their keys and values, and about 220 bytes for each
- * @param loadedBytes the room that its loaded values take. In Redis that is somewhat more than their part of
+ * @param entries the number of its entries. An expired entry is still counted for about a minute in the replicated
+ *     state, and for an eighth of its time to live in Redis
+ * @param bytes the size of its keys and values, plus about 220 bytes per entry
+ * @param loadedBytes the space used by values from a loader. In Redis, this is somewhat more than their share of
  *     {@code bytes}
  * @param maxStoredBytes its {@linkplain io.sinkron.cache.CacheConfig.Builder#maxStoredBytes bound};
  *     {@link Long#MAX_VALUE} for none

@@ -48,7 +48,7 @@ public record StateContents(
         List<Named> largestCaches,
         long forgottenEarly,
         long ticks) {
-    /** The most queues, and the most caches, that are named. */
+    /** The maximum length of the lists of the largest queues and of the largest caches. */
     public static final int LARGEST = 5;
 
     /** The contents of an empty state. */
@@ -145,7 +145,7 @@ public record StateContents(
     }
 
     /**
-     * Describes the contents for people, in one line whatever the names contain.
+     * Describes the contents in one readable line. Control characters in names are escaped.
      *
      * @return a text such as {@code messages 7.4 MiB, queues 3.5 KiB; largest: queue 'dead' 7.4 MiB}
      */

@@ -19,12 +19,12 @@ import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
-/** The times of a UNIX cron line in a zone. Immutable. */
+/** Computes the times at which a UNIX cron line is due in a time zone. Immutable. */
 @NullMarked
 final class CronLine {
     private static final Set<String> EVERY_HOUR = Set.of("*", "*/1", "0-23");
 
-    /** No zone's clocks have skipped more than a day. */
+    /** The longest forward jump of any time zone's clocks, which is one day. */
     private static final Duration LONGEST_GAP = Duration.ofDays(1);
 
     private final ZoneId zone;
@@ -95,7 +95,10 @@ final class CronLine {
         };
     }
 
-    /** Some crons take a field that begins with a star as unrestricted, and then require both day fields to match. */
+    /**
+     * Rejects a star in a day field when both day fields are restricted. That is ambiguous, because some cron
+     * implementations treat such a field as unrestricted, and then require both day fields to match.
+     */
     private static void refuseStar(CronField kind, String field) {
         if (field.contains("*")) {
             throw kind.refused(
@@ -110,7 +113,10 @@ final class CronLine {
         return isEveryHour ? nextByRealTime(after) : nextByTimeOfDay(after);
     }
 
-    /** Returns the next moment at which the zone's clocks show a time of the line, even if they show it again. */
+    /**
+     * Returns the next instant at which the zone's clocks show a matching time. A time that occurs twice, because the
+     * clocks are set back, is due twice.
+     */
     private Instant nextByRealTime(Instant after) {
         ZoneRules rules = zone.getRules();
         ZoneOffset offset = rules.getOffset(after);
@@ -123,10 +129,14 @@ final class CronLine {
         return due;
     }
 
-    /** Gives each time of the line one moment: the first of two, or a later one if the clocks skip the time. */
+    /**
+     * Returns the next instant for a line with fixed hours, where each matching local time is due exactly once. A time
+     * that occurs twice is due the first time, and one that the clocks skip is moved forward by the length of the gap.
+     */
     private Instant nextByTimeOfDay(Instant after) {
         ZoneRules rules = zone.getRules();
-        // A time that the clocks have just skipped may still be ahead, so the search begins by the earlier offset.
+        // A local time that the clocks have just skipped may still be due, because it is moved forward. So also
+        // consider the offset from before the gap, and start at the earlier local time.
         LocalDateTime time = Collections.min(List.of(
                 LocalDateTime.ofInstant(after, zone),
                 LocalDateTime.ofInstant(after, rules.getOffset(after.minus(LONGEST_GAP)))));
@@ -136,7 +146,8 @@ final class CronLine {
             ZonedDateTime due = time.atZone(zone);
             if (due.toInstant().isAfter(after)) {
                 earliest = Collections.min(List.of(earliest, due.toInstant()));
-                // A skipped time is moved, and may land behind one that follows it.
+                // A skipped time is moved forward, possibly past a later matching time. So keep searching until a time
+                // is found that wasn't moved.
                 if (due.toLocalDateTime().equals(time)) {
                     return earliest;
                 }

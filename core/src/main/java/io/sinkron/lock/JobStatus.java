@@ -7,20 +7,20 @@ import org.jspecify.annotations.NullMarked;
 /**
  * What the cluster knows about a scheduled job. Times are in milliseconds since 1970. Immutable.
  *
- * <p>A job whose period is less than five seconds reports no starts, and each instance reports each outcome at most once
- * in five seconds. Its runs here are therefore samples, and are never lost.
+ * <p>A job whose period is less than five seconds reports no starts, and each instance reports each outcome at most
+ * once in five seconds. The runs shown for such a job are therefore samples, and never have the outcome {@code LOST}.
  *
  * @param name the name of the job and of its lock, including the namespace
  * @param isPaused whether the job is {@linkplain JobAdministration#pause paused}
- * @param isFailing true from a failed or lost run until the next success, and if no instance has continued a stopped run
- *     within a minute
+ * @param isFailing true from a failed or lost run until the next success, and if no instance has continued a stopped
+ *     run within a minute
  * @param isOverdue whether a tick has not started a minute after its time, by the reader's clock, although the job's
  *     lock is free. A job with a period of less than five seconds, a {@code fixedRate} or a {@code fixedDelay} gets two
  *     periods and a minute after its last run. Ticks during a pause or a run don't count
  * @param nextDueMillis the next tick that an instance has announced; empty if there is none. For a {@code fixedRate} or
  *     {@code fixedDelay} it is the start of the next interval, and Spring may call the job later
- * @param runRequestedMillis when a {@linkplain JobAdministration#run rerun} was requested, in cluster time; empty once it
- *     has started or the request has expired
+ * @param runRequestedMillis when a {@linkplain JobAdministration#run rerun} was requested, in cluster time; empty once
+ *     it has started or the request has expired
  * @param lastRun the latest run; empty if there is none, or if it was not reported because an older release or a direct
  *     call of {@code runOnce} made it. The job is then not failing
  * @param lastSuccess the latest run that succeeded

@@ -4,15 +4,16 @@ import java.time.Instant;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * This process's timer for a scheduled job. {@link LockOperations#schedule} starts it, and closing it ends it. The timers
- * of other processes go on. Thread-safe.
+ * This process's timer for a scheduled job. {@link LockOperations#schedule} starts it, and closing it ends it. The
+ * timers of other processes keep running. Thread-safe.
  */
 @NullMarked
 public interface JobTimer extends AutoCloseable {
     /**
-     * Ends the timer, and waits for its job if that is running. {@link LockHandle#isStopRequested} tells the job at
-     * once. After 30 seconds the job is interrupted, and gets one more second to return. An interrupted job is not done,
-     * even if it returns: {@code scheduleUntilDone} leaves its tick to another timer, and {@code schedule} logs a warning.
+     * Ends the timer, and waits for its job if that is running. {@link LockHandle#isStopRequested} returns true
+     * immediately, so that the job can stop early. After 30 seconds the job is interrupted, and gets one more second to
+     * return. An interrupted job doesn't count as done, even if it returns: {@code scheduleUntilDone} leaves its tick
+     * to another timer, and {@code schedule} logs a warning.
      *
      * <p>A job that closes its own timer doesn't wait. Closing twice does nothing.
      */
@@ -23,13 +24,13 @@ public interface JobTimer extends AutoCloseable {
     @FunctionalInterface
     interface Job {
         /**
-         * Does the work of one tick, on a thread of the timer's own. It may block without delaying other jobs. Set an MDC
-         * or other thread-local values here.
+         * Does the work of one tick, on a thread of the timer's own. It may block without delaying other jobs. Set an
+         * MDC or other thread-local values here.
          *
          * @param due the time of the schedule for which the job runs; the same in every process
          * @param lock the job's lock, for its fencing token, {@link LockHandle#isValid} and
          *     {@link LockHandle#isStopRequested}; the job must not close it
-         * @throws Exception if the job fails; the failure is logged, and the timer goes on
+         * @throws Exception if the job fails; the failure is logged, and the timer keeps running
          */
         void run(Instant due, LockHandle lock) throws Exception;
     }

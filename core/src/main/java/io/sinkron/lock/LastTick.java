@@ -3,9 +3,10 @@ package io.sinkron.lock;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The latest tick for which a job of {@link LockOperations#runOnce} has begun, or one of
- * {@link LockOperations#runUntilDone} has returned. The cluster refuses this tick and all
- * older ones, until an administrator {@linkplain LockAdministration#forgetTick deletes} the record. Immutable.
+ * The latest tick (the number that identifies a run, usually its scheduled time) for which a job of
+ * {@link LockOperations#runOnce} has begun, or a job of {@link LockOperations#runUntilDone} has returned. The cluster
+ * refuses this tick and all older ones, until an administrator {@linkplain LockAdministration#forgetTick deletes} the
+ * record. Immutable.
  *
  * <p>If a name has no last tick, a run of {@link LockOperations#scheduleUntilDone} records the millisecond before its
  * own tick when it begins. No job has run for that tick.

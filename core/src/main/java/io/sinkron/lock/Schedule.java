@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * Schedule hourly = after -> after.truncatedTo(ChronoUnit.HOURS).plusSeconds(3_600);
  * }</pre>
  *
- * <p>All processes must arrive at the same times, whenever they ask. So {@code after -> after.plusSeconds(60)} is no
- * schedule: each process would have times of its own, and run the job for them. A timer logs a warning when it starts
- * with such a rule. Name the zone too, because the machines' default zones may differ.
+ * <p>All processes must arrive at the same times, whenever they ask. So {@code after -> after.plusSeconds(60)} is not a
+ * valid schedule: each process would compute different times, and run the job at each of them. A timer logs a warning
+ * when it starts with such a rule. Name the zone too, because the machines' default zones may differ.
  *
  * <p>A timer may ask for any time, more than once, and while its job runs. It asks on one thread at a time.
  */
@@ -67,7 +67,8 @@ public interface Schedule {
         Objects.requireNonNull(time, "time");
         Objects.requireNonNull(zone, "zone");
         return after -> {
-            // A gap just before midnight moves the time of the day before into this day.
+            // Start one day earlier, because a clock change just before midnight can move that day's time into this
+            // day.
             for (LocalDate day = LocalDate.ofInstant(after, zone).minusDays(1); ; day = day.plusDays(1)) {
                 Instant due = ZonedDateTime.of(day, time, zone).toInstant();
                 if (due.isAfter(after)) {

@@ -10,20 +10,24 @@ import java.util.Map;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.NullMarked;
 
-/** Selects the certificates whose ends matter to an operator. */
+/** Selects the certificates whose expiry dates an operator needs to watch. */
 @NullMarked
 public final class Expiries {
-    /** A file with more authorities is a public bundle, in which some always end soon. */
+    /**
+     * A file with more authorities than this is assumed to be a public CA bundle, which always contains some that
+     * expire soon.
+     */
     private static final int MAX_PRIVATE_AUTHORITIES = 16;
 
     private Expiries() {}
 
     /**
-     * Returns the ends of a chain and of the authority that has issued it. The other trusted authorities count too,
-     * since peers may use them, unless they are part of a public bundle, or have expired beside a valid one. Of an authority that was
-     * renewed under its name, the later certificate counts.
+     * Returns the validity periods of a certificate chain and of the authority that issued it. Other trusted
+     * authorities are included too, because peers may use them. They are left out if they belong to a public bundle, or
+     * if they have expired while another one is valid. If an authority has several certificates with the same subject,
+     * the one that expires last is used.
      *
-     * @param chain begins with the owner's certificate; may be empty
+     * @param chain the chain, beginning with this node's own certificate; may be empty
      */
     public static List<CertificateExpiry> of(
             String use, List<X509Certificate> chain, List<X509Certificate> trusted, Instant now) {
@@ -34,7 +38,7 @@ public final class Expiries {
             boolean isIssuer = chain.stream()
                     .anyMatch(issued -> issued.getIssuerX500Principal().equals(authority.getSubjectX500Principal()));
             boolean mayBeUsed = trusted.size() <= MAX_PRIVATE_AUTHORITIES && !(hasValid && now.isAfter(end(authority)));
-            // A certificate that has signed itself is its own authority.
+            // A self-signed certificate is its own authority, and must not be listed twice.
             if ((isIssuer || mayBeUsed) && chain.indexOf(authority) != 0) {
                 keepLater(authorities, authority);
             }

@@ -48,7 +48,8 @@ public final class Pem {
     public Pem(String name, byte[] content) {
         this.name = name;
         this.content = content.clone();
-        // The blocks are ASCII, to which UTF-16 adds only zeros. A copy from JSON has its line ends escaped.
+        // The blocks are ASCII, so removing the zero bytes is enough to read UTF-16. Text that was copied from JSON has
+        // escaped line ends, which are restored here.
         String text = new String(content, StandardCharsets.ISO_8859_1)
                 .replace("\0", "")
                 .replaceAll("\\\\[rn]", "\n");
@@ -90,7 +91,7 @@ public final class Pem {
         return List.copyOf(found);
     }
 
-    /** Windows exports certificates as DER or PKCS#7. */
+    /** Parses the content as DER or PKCS#7, the forms in which Windows exports certificates. Empty if it is neither. */
     private List<X509Certificate> inOtherForms() {
         try {
             return CertificateFactory.getInstance("X.509")
@@ -104,9 +105,9 @@ public final class Pem {
     }
 
     /**
-     * Returns the certificates as a chain that begins with the owner's.
+     * Returns the certificates as a chain that begins with the leaf certificate.
      *
-     * @throws GeneralSecurityException also if the owner's certificate has expired
+     * @throws GeneralSecurityException if there is no certificate, one is damaged, or the leaf has expired
      */
     public List<X509Certificate> chain(Instant now) throws GeneralSecurityException {
         List<X509Certificate> chain = certificates();
@@ -136,7 +137,8 @@ public final class Pem {
         PublicKey expected = certificate.getPublicKey();
         byte[] encoded = decode(block);
         if (!block.group(1).equals("PRIVATE KEY")) {
-            // PKCS#8 is the older form behind the name of its algorithm, which the certificate has too (RFC 5208).
+            // Convert PKCS#1 or SEC1 to PKCS#8, which wraps the key together with its algorithm identifier (RFC 5208).
+            // The identifier is copied from the certificate.
             encoded = element(SEQUENCE, VERSION_0, algorithm(expected), element(OCTET_STRING, encoded));
         }
         String unfit =
@@ -171,7 +173,7 @@ public final class Pem {
         return signature.verify(signed);
     }
 
-    /** Returns the first element of a key's {@code SubjectPublicKeyInfo} (RFC 5280). */
+    /** Returns the algorithm identifier, the first element of a key's {@code SubjectPublicKeyInfo} (RFC 5280). */
     private static byte[] algorithm(PublicKey key) {
         byte[] info = key.getEncoded();
         int start = 2 + lengthBytes(info[1]);
@@ -183,12 +185,12 @@ public final class Pem {
         return Arrays.copyOfRange(info, start, start + 2 + more + length);
     }
 
-    /** Returns how many further bytes a length in DER has. */
+    /** Returns how many more bytes follow the first byte of a DER length. */
     private static int lengthBytes(byte first) {
         return first < 0 ? first & 0x7f : 0;
     }
 
-    /** Returns an element in DER. */
+    /** Encodes a DER element: the tag, the length, and the concatenated parts. */
     private static byte[] element(int tag, byte[]... parts) {
         int length = Arrays.stream(parts).mapToInt(part -> part.length).sum();
         ByteArrayOutputStream out = new ByteArrayOutputStream();

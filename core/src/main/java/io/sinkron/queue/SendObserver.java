@@ -5,7 +5,7 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Sees each send of a node's {@link MessageQueue}s, to time it or to pass a trace on in the messages' headers.
+ * Observes each send to a node's {@link MessageQueue}s, to time it or to propagate a trace in the messages' headers.
  *
  * <pre>{@code
  * node.queues().observeSends((queue, headers) -> {
@@ -21,22 +21,23 @@ import org.jspecify.annotations.NullMarked;
 @FunctionalInterface
 public interface SendObserver {
     /**
-     * Begins a send of one or more messages, on the sender's thread. An exception fails the send without effect.
+     * Called on the sender's thread when a send of one or more messages begins. An exception fails the send without
+     * effect.
      *
      * @param queue the queue's name
      * @param headers accepts headers for the messages. A header is left out where the message has one of that name, or
      *     where it exceeds the limits of headers. A send with an idempotency key gets none, since its repetition must
      *     have the same messages
-     * @return gets the send's end
+     * @return the callback for the end of the send
      */
     End begin(String queue, Map<String, String> headers);
 
-    /** The end of one send. */
+    /** A callback for the end of one send. */
     @FunctionalInterface
     interface End {
         /**
-         * Is called once: on the thread of a blocking send, or as a continuation of an asynchronous one. An exception is
-         * logged.
+         * Called once when the send has ended: on the thread of a blocking send, or as a continuation of an
+         * asynchronous one. An exception from this method is logged.
          *
          * @param failure the failure of the send; empty if it succeeded
          */

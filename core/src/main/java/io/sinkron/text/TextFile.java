@@ -22,7 +22,7 @@ public final class TextFile {
     /** Returns the lines of a file in any encoding that {@link TextReader} knows. LF, CRLF or CR ends a line. */
     public static List<String> lines(Path file) throws IOException {
         try {
-            // Files that were joined have a byte order mark at the beginning of each.
+            // A file that was concatenated from several can have byte order marks in the middle, so remove them all.
             return TextReader.decode(bytes(file)).replace("\uFEFF", "").lines().toList();
         } catch (TextReader.BadLineException e) {
             throw new IOException("'" + file + "' " + e.getMessage() + "; save the file as UTF-8", e);
@@ -46,7 +46,7 @@ public final class TextFile {
         return content;
     }
 
-    /** Returns the file and the cause. The JDK's message for the common causes is the file's name alone. */
+    /** Describes a failure with the file's name and the cause. The JDK's own message is often just the name. */
     public static String describe(FileSystemException failure) {
         String file = "'" + failure.getFile() + "' ";
         if (failure instanceof NoSuchFileException) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class TextReader {
-    /** The longest line. It keeps a stream without line feeds from filling the memory. */
+    /** The maximum length of a line, which keeps a stream without line feeds from filling the memory. */
     static final int MAX_BYTES = 16 << 20;
 
     private static final String BYTE_ORDER_MARK = "\uFEFF";
@@ -39,7 +39,10 @@ public final class TextReader {
         this.in = new BufferedInputStream(in, 1 << 16);
     }
 
-    /** A line is no text, or too long. The message begins with {@code line N}, and never has the line's content. */
+    /**
+     * Thrown if a line can't be decoded or is too long. The message begins with {@code line N}, and never includes the
+     * line's content.
+     */
     public static final class BadLineException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -76,7 +79,7 @@ public final class TextReader {
         }
         String line;
         try {
-            // Files that were joined have a mark at the beginning of each.
+            // Any line can begin with a byte order mark, if the text was concatenated from several files.
             line = withoutMark(
                     charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
         } catch (CharacterCodingException e) {
@@ -88,7 +91,7 @@ public final class TextReader {
         if (number == 1 && line.endsWith("\r") && line.indexOf('\r') < line.length() - 1) {
             throw new BadLineException(number, "has carriage returns and no line feed; end lines with LF or CRLF");
         }
-        // The shell's $(...) removes the last line feed, and leaves the carriage return before it.
+        // Drop a trailing carriage return, because the shell's $(...) removes only the line feed of a final CRLF.
         return line.isEmpty() ? null : line.substring(0, line.length() - (line.endsWith("\r") ? 1 : 0));
     }
 
@@ -98,7 +101,7 @@ public final class TextReader {
         return line != null && line[line.length - 1] == '\n' ? Arrays.copyOf(line, line.length - 1) : line;
     }
 
-    /** Returns the bytes up to and with a line feed, or null at the end. */
+    /** Returns the bytes up to and including the next line feed, or null at the end. */
     private byte @Nullable [] until(byte[] lineFeed) throws IOException {
         number++;
         ByteArrayOutputStream line = new ByteArrayOutputStream();
@@ -116,7 +119,10 @@ public final class TextReader {
         return line.size() == 0 ? null : line.toByteArray();
     }
 
-    /** Returns the first bytes. It doesn't wait for what follows a first line that is shorter. */
+    /**
+     * Returns up to four bytes without consuming them, to detect the encoding. If the first line is shorter than that,
+     * it doesn't wait for more input.
+     */
     private byte[] peek() throws IOException {
         in.mark(WIDEST_UNIT);
         ByteArrayOutputStream first = new ByteArrayOutputStream();
@@ -130,7 +136,10 @@ public final class TextReader {
         return first.toByteArray();
     }
 
-    /** Tells the encoding by the byte order mark, or else by the zeros of ASCII characters (RFC 4627, section 3). */
+    /**
+     * Detects the encoding from the byte order mark, or else from the zero bytes in ASCII characters (RFC 4627, section
+     * 3).
+     */
     private static Charset charsetOf(byte[] first) {
         String hex = HexFormat.of().formatHex(first);
         if (!hex.contains("00") && !hex.startsWith("f")) {

@@ -1,4 +1,4 @@
-/** Reads text as editors, shells and other systems save it. */
+/** Reads text in the encodings and with the line ends that editors and shells produce on different systems. */
 @NullMarked
 package io.sinkron.text;
 
