@@ -12,7 +12,7 @@ final class Budget {
     private final CallOptions options;
     private final long endNanos;
 
-    /** Begins the time of a request, which has these options for a single call. */
+    /** Starts the time limit, which is the timeout of the given options. */
     Budget(CallOptions options) {
         this.options = options;
         this.endNanos = System.nanoTime() + options.timeout().toNanos();

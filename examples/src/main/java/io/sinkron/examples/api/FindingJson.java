@@ -14,12 +14,12 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
-/** The answer of {@code GET /findings}. */
+/** Writes and reads the JSON body of {@code GET /findings}. */
 @NullMarked
 final class FindingJson {
     private static final int ANY = Integer.MAX_VALUE;
 
-    /** A finding in the words of the first node that has it, and all nodes that have it. */
+    /** A finding, as worded by the first node that reports it, together with all nodes that report it. */
     private record Shared(Finding finding, List<String> nodes) {}
 
     private FindingJson() {}

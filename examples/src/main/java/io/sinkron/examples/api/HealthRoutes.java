@@ -26,10 +26,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
-/** {@code /health/live}, {@code /health/ready} and {@code /findings}. */
+/** Serves {@code /health/live}, {@code /health/ready} and {@code /findings}. */
 @NullMarked
 final class HealthRoutes {
-    /** How long another member has for its findings. */
+    /** How long to wait for another member's findings. */
     private static final Duration PATIENCE = Duration.ofSeconds(3);
 
     /** The feature level of the first release that has findings. */
@@ -100,7 +100,7 @@ final class HealthRoutes {
                 });
     }
 
-    /** Returns a member's findings. Never fails: a missing answer is a finding. */
+    /** Fetches a member's findings. Never fails: if no answer arrives, the result is a {@code data-missing} finding. */
     private CompletableFuture<List<Finding>> ask(Request request, ClusterMember member) {
         return CompletableFuture.completedFuture(member)
                 .thenCompose(to -> relay.get(request, to, "/findings", PATIENCE))

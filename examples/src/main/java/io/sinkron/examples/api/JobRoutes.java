@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.NullMarked;
 
-/** {@code /jobs}. */
+/** Serves the {@code /jobs} routes, which show, pause, resume and rerun scheduled jobs, and delete their records. */
 @NullMarked
 final class JobRoutes {
     private final JobAdministration jobs;

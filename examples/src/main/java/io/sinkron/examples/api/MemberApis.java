@@ -24,11 +24,11 @@ final class MemberApis {
     }
 
     /**
-     * Whether a member's HTTP address leads to it from this node. The default is a loopback address, which on another
-     * machine leads to that machine's own server, or to none.
+     * Whether this node can reach a member at that member's HTTP address. The default address is a loopback address,
+     * which works only if both are on the same machine.
      *
-     * @param itsTransport the member's address for the other members
-     * @param ownTransport that of this node; empty for a client
+     * @param itsTransport the address at which that member listens for other members
+     * @param ownTransport the corresponding address of this node; empty for a client
      */
     static boolean leadsTo(String http, String itsTransport, String ownTransport) {
         boolean isSameMachine = isLoopback(itsTransport) || host(itsTransport).equals(host(ownTransport));

@@ -30,7 +30,7 @@ import org.jspecify.annotations.NullMarked;
 /** {@code /caches}: shows and removes what applications keep in their named caches. */
 @NullMarked
 final class NamedCacheRoutes {
-    /** The most caches that a node's status has. */
+    /** A node's status lists at most this many caches, so a list of this length may be incomplete. */
     private static final int MAX_COUNTED = 1_024;
 
     private static final int MAX_BASE64_BYTES = (CacheKeys.MAX_KEY_BYTES + 2) / 3 * 4;
@@ -40,7 +40,7 @@ final class NamedCacheRoutes {
     private final CacheRepairs caches;
     private final ClusterService cluster;
 
-    /** The key that a request has meant, and what was found there. */
+    /** The stored form of the request's key, and the result of the call with that key. */
     private record Found<T>(Bytes key, T result) {}
 
     NamedCacheRoutes(CacheRepairs caches, ClusterService cluster) {
@@ -132,7 +132,10 @@ final class NamedCacheRoutes {
         return JsonWriter.isText(key.array()) && key.asUtf8().chars().noneMatch(Character::isISOControl);
     }
 
-    /** Makes a call with each spelling of the request's key, until one is found. */
+    /**
+     * Makes a call with the request's key. The key can have two stored forms, so the call is repeated with the second
+     * if the first finds nothing.
+     */
     private <T> Pending<Found<T>> atKey(
             Request request, BiFunction<Bytes, CallOptions, CompletableFuture<T>> call, Predicate<T> isFound) {
         boolean isBase64 = Input.flag(request, "base64");
@@ -150,7 +153,9 @@ final class NamedCacheRoutes {
         });
     }
 
-    /** A cache with {@link Codec#longs} has eight bytes where an operator types a number. */
+    /**
+     * Converts a decimal key to its eight stored bytes if the cache's keys use {@link Codec#longs}; otherwise empty.
+     */
     private static Optional<Bytes> asNumber(Bytes given, String format) {
         if (!format.startsWith(LONG_KEYS)) {
             return Optional.empty();
@@ -165,7 +170,10 @@ final class NamedCacheRoutes {
         }
     }
 
-    /** The Spring Boot starter stores a key that is a text in quotes, which an operator may leave out. */
+    /**
+     * Returns the key in quotes if the cache belongs to the Spring Boot starter; otherwise empty. The starter stores
+     * string keys in quotes, and an operator may omit them.
+     */
     private static Optional<Bytes> asSpringText(Bytes given, String format) {
         String quoted = '"' + given.asUtf8().replace("\\", "\\\\").replace("\"", "\\\"") + '"';
         return Optional.of(Bytes.utf8(quoted))

@@ -18,12 +18,12 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class Preconditions {
-    /** Stands for no condition on the version. */
+    /** A special version that means that any version is acceptable. */
     static final long ANY_VERSION = -1;
 
     private static final List<String> ANY_TAG = List.of("*");
 
-    /** A version without its quotes is taken too: shells remove them. */
+    /** Matches one entity tag of a list. A version without quotes is accepted too, because shells remove them. */
     private static final Pattern TAG = Pattern.compile("[\\s,]*+(?:((?:W/)?\"[^\"]*\")|(\\d++))[\\s,]*+");
 
     private static final Pattern VERSION = Pattern.compile("\"[1-9]\\d{0,15}\"");
@@ -92,7 +92,10 @@ final class Preconditions {
         return match.equals(ANY_TAG) && noneMatch.isEmpty() && ifVersion == ANY_VERSION;
     }
 
-    /** Returns the version that a write requires, or {@link #ANY_VERSION}; empty if only a read can tell. */
+    /**
+     * Returns the version that a write requires, or {@link #ANY_VERSION}. Empty if the conditions can't be expressed as
+     * one version, so that the caller must read the key's current version first.
+     */
     OptionalLong requiredVersion() {
         if (match.isEmpty() && noneMatch.isEmpty()) {
             return OptionalLong.of(ifVersion);
@@ -106,7 +109,10 @@ final class Preconditions {
         return only != ANY_VERSION && allows(only) ? OptionalLong.of(only) : OptionalLong.empty();
     }
 
-    /** A repetition would read the version that the first request wrote, and so could not give the first answer. */
+    /**
+     * Rejects an idempotency key on a write that has to read the current version first. A retry would read the version
+     * that the first request wrote, and so couldn't return the same answer.
+     */
     void refuseIdempotencyKey() {
         if (hasIdempotencyKey) {
             throw ProblemException.badRequest(
@@ -115,7 +121,7 @@ final class Preconditions {
         }
     }
 
-    /** Returns the key's present version if the conditions allow a write at it. */
+    /** Returns {@code version}, the key's current version, if the conditions allow a write; otherwise throws. */
     long require(long version) {
         if (!allows(version)) {
             throw failed(version);
@@ -131,7 +137,10 @@ final class Preconditions {
         return match.isEmpty() || names(match, version);
     }
 
-    /** Only {@code If-None-Match} counts weak tags, which a proxy makes when it compresses. */
+    /**
+     * Whether {@code If-None-Match} matches this version. Unlike {@code If-Match}, it accepts weak tags, which a proxy
+     * produces when it compresses a response.
+     */
     private boolean isExcluded(long version) {
         return names(noneMatch, version) || (version != 0 && noneMatch.contains("W/" + tag(version)));
     }

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
-/** {@code /ring}: the shares of the members, or the owner of a queue or a cache key. */
+/** Serves {@code /ring}: each member's share of the hash ring, or the member that owns a queue or a cache key. */
 @NullMarked
 final class RingRoute {
     private final Sinkron node;
@@ -54,7 +54,10 @@ final class RingRoute {
                 .map(text -> owner(ring, Bytes.utf8(text)));
     }
 
-    /** The ring is known without a leader or a store, so a look-up that fails has found nothing. */
+    /**
+     * Whether a queue or key exists. A failed lookup counts as "no", because this route must also work without a leader
+     * or a store.
+     */
     private Pending<Boolean> exists(boolean isQueue, String name, Budget budget) {
         return isQueue
                 ? QueueRoutes.exists(node.queues(), name, budget)

@@ -12,7 +12,7 @@ import org.jspecify.annotations.NullMarked;
 /**
  * A line of a token file, for servers and clients. A {@code #} begins a comment, except inside the token. Immutable.
  *
- * @param asWritten the first word
+ * @param asWritten the first word, which is the token with any quotes around it
  * @param rest the words after it, without quotes
  * @param isCutByComment whether a comment begins within the last of those words, with no space before it
  * @param place the line and the file, for errors
@@ -26,7 +26,7 @@ public record TokenLine(String asWritten, List<String> rest, boolean isCutByComm
     /**
      * Returns the lines that have a token.
      *
-     * @throws IOException if there is none, or the file can't be used; the message never has a token
+     * @throws IOException if there is none, or the file can't be used; the message never contains a token
      */
     public static List<TokenLine> read(Path file) throws IOException {
         List<TokenLine> found = new ArrayList<>();

@@ -6,7 +6,7 @@ import java.time.Instant;
 import java.util.Date;
 import org.jspecify.annotations.NullMarked;
 
-/** The value of the {@code Date} field. It names whole seconds, so it is formatted once a second. Thread-safe. */
+/** Formats the value of the HTTP {@code Date} header. It changes only once a second, so it is cached. Thread-safe. */
 @NullMarked
 final class DateField {
     private record Formatted(long second, AsciiString text) {}

@@ -24,7 +24,7 @@ public final class HostNames {
     private static final int MAX_PORT = 65_535;
     private static final Pattern AUTHORITY = Pattern.compile("([\\w-]+(?:\\.[\\w-]+)*\\.?)(?::(\\d{1,5}))?");
 
-    /** A look-up blocks, so it needs a thread. There is at most one for each request that waits. */
+    /** Runs the DNS lookups, which block. The pool has at most one busy thread for each waiting request. */
     private static final Executor LOOK_UPS = Executors.newCachedThreadPool(task -> {
         Thread thread = new Thread(task, "sinkron-http-resolver");
         thread.setDaemon(true);

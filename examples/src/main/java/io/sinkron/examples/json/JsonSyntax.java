@@ -12,7 +12,7 @@ import org.jspecify.annotations.NullMarked;
 /** Tells a client where its JSON is malformed, and how. The parser's own messages name Java classes and options. */
 @NullMarked
 final class JsonSyntax {
-    /** The parser's words, and ours. The first that is found counts. */
+    /** Pairs of a pattern for the parser's message and the explanation to give instead. The first match is used. */
     private static final List<Map.Entry<String, String>> CAUSES = List.of(
             entry("^Unexpected end-of-input", "the body ends inside a string, array or object"),
             entry("^(Unrecognized|Non-standard) token", "a word needs double quotes, unless it is true, false or null"),

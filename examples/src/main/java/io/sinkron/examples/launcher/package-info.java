@@ -1,2 +1,2 @@
-/** The programs that the launcher, {@code src/main/sh/sinkron}, runs for itself. */
+/** Helper programs that the launcher script, {@code src/main/sh/sinkron}, runs internally. */
 package io.sinkron.examples.launcher;

@@ -15,8 +15,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Writes an old replicated state as a snapshot of feature level 1. That format is frozen and every release reads it, so
- * this class names its bytes itself, and doesn't change with the tables. Not thread-safe.
+ * Writes the replicated state of an old cluster as a snapshot (an <em>image</em>) in the format of feature level 1.
+ * That format is frozen, and every release can read it. This class writes the bytes itself instead of using the current
+ * state tables, so that later changes to them don't affect it. Not thread-safe.
  */
 @NullMarked
 final class FirstLevelImage {
@@ -43,7 +44,7 @@ final class FirstLevelImage {
     private static final List<String> MESSAGE_STATES = List.of("READY", "DELAYED", "IN_FLIGHT");
     private static final int ID_RADIX = 36;
 
-    /** How long main memory keeps a dead key, and the idempotency key of a write. */
+    /** How long the cache's store keeps a removed or expired key, and the idempotency key of a write. */
     private static final long KEPT_MILLIS = 660_000;
 
     private static final int BLOCK_BYTES = 128 << 10;
@@ -54,14 +55,15 @@ final class FirstLevelImage {
     private long records;
 
     /**
-     * Begins the image with all that every cluster has: settings, view, sessions and locks.
+     * Starts the image with the parts that every cluster has: settings, view of the members, sessions and locks.
      *
-     * @param settings those that differ from their defaults, by their labels
+     * @param settings the settings that differ from their defaults, by label
      */
     FirstLevelImage(OldValue state, Map<String, Long> settings) {
         this.state = state;
         head(settings);
-        // The callers of remembered answers are gone. A row's incarnation ends its node's waits at its next start.
+        // Remembered answers are not copied, because their callers are gone. Each node's incarnation (the number of its
+        // last start) is kept, so that the node's lock waits are ended when it starts again.
         for (OldValue row : state.call("answers").list("snapshot")) {
             record(ANSWERS).node(row.node("origin")).varint(row.number("incarnation"));
             out.varint(1).count(0).count(0);
@@ -69,7 +71,10 @@ final class FirstLevelImage {
         locks(state.call("locks").call("snapshot"));
     }
 
-    /** Returns an id under which the state of this image applies a command, and ends no wait because of it. */
+    /**
+     * Returns a command id that the image's state accepts as new. It uses a node's known incarnation (the number of its
+     * last start), because a newer one would look like a restart, and end that node's lock waits.
+     */
     CommandId unusedCommandId(NodeId otherwise) {
         return state.call("answers").list("snapshot").stream()
                 .findFirst()
@@ -92,7 +97,7 @@ final class FirstLevelImage {
         return out.u8(type);
     }
 
-    /** Writes the type and a number that puts the element after all earlier ones. */
+    /** Starts a record with its type and a sequence number that orders it after all earlier records. */
     private WireWriter numbered(int type) {
         return record(type).varint(records);
     }
@@ -116,16 +121,17 @@ final class FirstLevelImage {
     private void head(Map<String, Long> settings) {
         out.u8(HEAD).u8(FORMAT).varint(LEVEL);
         numbers(state, "appliedIndex", "stampMillis");
-        // Without a base, tokens count from the next command's time, far above the old ones, which are indexes.
+        // Write no base for fencing tokens. The base is then derived from the next command's time, so new tokens are
+        // far above the old ones, which are log indexes.
         out.varint(0).count(settings.size());
         settings.forEach((label, value) -> out.text(label).varint(value));
-        // The longest lease, the index of its last change, and no storage move.
+        // Fields: the longest lease, the log index of its last change, and "no move between stores in progress".
         out.varint(Setting.LEASE_MILLIS.initial()).varint(0).bool(false);
         OldValue views = state.call("view").call("snapshot");
         view(views.call("current"));
         view(views.call("active"));
         each(views, "known", known -> out.node(known.node("node")).varint(known.number("incarnation")));
-        // No member has reported a budget.
+        // The members' state budgets: an empty list, because none has been reported yet.
         out.count(0);
     }
 
@@ -159,7 +165,7 @@ final class FirstLevelImage {
             each(lock, "holders", this::hold);
             each(lock, "upgrades", this::place);
             each(lock, "queue", this::place);
-            // No request for several locks, and no minimum hold time.
+            // Fields that the old release lacks: no waiting requests for several locks, and no minimum hold time.
             out.count(0).varint(0);
         }
     }
@@ -217,7 +223,8 @@ final class FirstLevelImage {
         Optional<OldValue> remember = wait.optional("remember");
         out.bool(remember.isPresent());
         remember.ifPresent(key -> out.text(key.text("key")).fixed64(key.number("fingerprint")));
-        // No permits, no minimum time, no token to upgrade, and not part of a request for several locks.
+        // Fields that the old release lacks, all zero: permits, minimum hold time, the token to upgrade, and the link
+        // to a request for several locks.
         out.varint(0).varint(0).varint(0).varint(0);
         each(wait, "tickets", ticket -> {
             commandId(ticket.call("id"));
@@ -247,7 +254,7 @@ final class FirstLevelImage {
         numbers(settings, "maxLength", "retentionMillis");
         out.text(settings.optionalText("deadLetter").orElse("")).bool(queue.is("paused"));
         numbers(queue, "timeMillis", "sequence", "dead");
-        // Acknowledgements weren't counted.
+        // The number of acknowledgements is 0, because the old release didn't count them.
         out.varint(0);
         messages.forEach(message -> message(name, message));
         moves.forEach(move -> move(name, move, queue.number("timeMillis")));
@@ -274,18 +281,22 @@ final class FirstLevelImage {
         numbers(message, "enqueuedMillis", "expiresMillis");
         out.u8(MESSAGE_STATES.indexOf(message.text("state")));
         numbers(message, "dueMillis", "deliveries");
-        // By the old rules every delivery that has ended was a failure.
+        // The number of failures: in the old release, every delivery that ended without an ack counted as one.
         out.varint(message.number("deliveries") - (message.text("state").equals("IN_FLIGHT") ? 1 : 0));
         texts(message, "receipt", "consumer");
     }
 
-    /** A dead letter has its target and its headers already, so it moves on as a redriven message does. */
+    /**
+     * Writes a message that is waiting to move to another queue. An old dead letter already has its target and its
+     * headers, so it is written like a redriven message.
+     */
     private void move(String queue, OldValue move, long timeMillis) {
         String id = move.text("id");
         long sequence = Long.parseLong(id.substring(id.indexOf('-') + 1, id.lastIndexOf('-')), ID_RADIX);
         record(MOVING).text(queue).text(id).varint(sequence);
         content(move.call("message"));
-        // No expiry, ready, never delivered, no receipt and no consumer; then the target and no reason.
+        // Fields: enqueued now, no expiry, state ready, not delayed, no deliveries and no failures. Then come an empty
+        // receipt and consumer, the target queue, and an empty reason.
         out.varint(timeMillis).varint(0).u8(0).varint(0).varint(0).varint(0);
         out.text("").text("").text(move.text("to")).text("");
     }
@@ -297,13 +308,16 @@ final class FirstLevelImage {
         out.u8((int) message.number("priority")).optionalText(message.optionalText("group"));
     }
 
-    /** Adds the cache's main memory, with the tombstones that keep versions growing; returns the number of keys. */
+    /**
+     * Adds the cache's stored entries, and returns the number of keys. Tombstones of removed keys are included, so that
+     * the versions of those keys keep growing.
+     */
     Counts addMemory() {
         record(MEMORY).varint(state.call("view").call("active").number("epoch")).varint(0);
         long keys = 0;
         for (OldValue entry : state.call("memory").call("snapshot").list("entries")) {
             OldValue value = entry.call("value");
-            // A key that was only read has a fence and no version.
+            // Skip keys that were read but never written. They have an entry, but no version.
             if (value.number("version") > 0) {
                 record(MEMORY_KEY).bytes(entry.bytes("key")).varint(endMillis(value));
                 memoryValue(value);
@@ -313,7 +327,10 @@ final class FirstLevelImage {
         return new Counts(0, 0, keys);
     }
 
-    /** Returns when main memory forgets a value, or only its idempotency keys if the value stays; 0 for never. */
+    /**
+     * Returns when the store may forget a removed or expired value, or just the idempotency keys of a value that stays;
+     * 0 for never.
+     */
     private long endMillis(OldValue value) {
         long expires = value.number("expiresAtMillis");
         boolean isEndless =

@@ -23,9 +23,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * One run of {@code sinkron migrate}. The old directories and keys are only read.
  *
- * <p>The new directories are written beside the target, and get its name in the last step, after the keys in Redis. So
- * the target exists only if the whole migration is done. A run after an interruption discards what it finds and begins
- * again, with another cluster id: results of two runs can't be mixed.
+ * <p>The new directories are written to a temporary directory next to the target. That directory is renamed to the
+ * target in the last step, after the keys in Redis have been copied. The target therefore exists only if the whole
+ * migration is done. A run after an interruption discards what it finds and begins again, with a new cluster id, so
+ * that the results of two runs can't be mixed.
  */
 @NullMarked
 public final class Migration {
@@ -34,7 +35,10 @@ public final class Migration {
 
     private static final String CLUSTER_ID = "new cluster: ";
 
-    /** The settings for the old lock limits, in their order; an empty name for a limit that is a constant. */
+    /**
+     * The settings that correspond to the old lock limits, in the same order. An empty name marks a limit that is a
+     * constant in this release.
+     */
     private static final List<String> LOCK_SETTINGS =
             List.of("maxSessions", "maxLocks", "maxHolds", "", "maxWaitersPerLock", "maxWaits");
 
@@ -97,7 +101,10 @@ public final class Migration {
         return report;
     }
 
-    /** An old log doesn't say whether its cluster used Redis. But a cluster that did has no queue or key in the log. */
+    /**
+     * Infers which data the old cluster kept in Redis. Its log doesn't record that, but a cluster that used Redis has
+     * no queues or cache keys in its log.
+     */
     private External inferExternal() {
         boolean isInLog = hasDataInLog();
         if (keys == null && !isInLog) {
@@ -131,7 +138,10 @@ public final class Migration {
         return settings;
     }
 
-    /** Returns the empty directory that becomes the target. Its first file is the empty report, which marks it as ours. */
+    /**
+     * Creates or empties the working directory, which is later renamed to the target. An empty report file is written
+     * first, so that a later run can recognize the directory as safe to clear.
+     */
     private Path begin() throws IOException {
         Path unfinished = target.resolveSibling(target.getFileName() + ".unfinished");
         Path mark = unfinished.resolve(REPORT);
@@ -183,7 +193,10 @@ public final class Migration {
         return report;
     }
 
-    /** Describes all that the result depends on. Every start of an old node changes its line. */
+    /**
+     * Describes all inputs of the migration, so that a later run can tell whether they have changed. Each old node's
+     * line includes the number of its last start, so restarting an old node counts as a change.
+     */
     private List<String> describeSource(External external) {
         List<String> lines = new ArrayList<>();
         old.disks()

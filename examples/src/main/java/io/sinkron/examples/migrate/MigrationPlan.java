@@ -16,7 +16,7 @@ import org.jspecify.annotations.NullMarked;
  * @param target the directory to create, with one data directory for each member
  * @param cluster the cluster's name
  * @param redis where the old keys are, if Redis was used
- * @param external what the old cluster kept outside its log; empty to tell it from the data
+ * @param external what the old cluster kept outside its log; empty to infer it from the data
  * @param lockLimits the components of the old {@code LockLimits}; empty for the default
  */
 @NullMarked
@@ -30,11 +30,11 @@ public record MigrationPlan(
         Optional<External> external,
         List<Integer> lockLimits) {
     /**
-     * The keys in Redis.
+     * Where the keys are in Redis.
      *
-     * @param uri may have a password in it
-     * @param oldPrefix begins the old keys
-     * @param newPrefix begins their copies
+     * @param uri the Redis URI, which may contain a password
+     * @param oldPrefix the prefix of the old keys
+     * @param newPrefix the prefix of their copies
      */
     public record Redis(String uri, String oldPrefix, String newPrefix) {
         @Override

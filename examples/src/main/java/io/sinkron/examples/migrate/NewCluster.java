@@ -34,7 +34,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class NewCluster {
-    /** The node's next segments have the size that suits its own volume. */
+    /** The first log segment is small. The node sizes later segments to suit its own volume. */
     private static final FileLogOptions SMALL_SEGMENT = FileLogOptions.ofSegmentBytes(1 << 20);
 
     private final long incarnation;

@@ -16,16 +16,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The old cluster, as the newest log among its directories describes it.
+ * The old cluster, as described by the newest log among its data directories.
  *
- * <p>The newest log among a majority of the voters has every committed entry: its node could win an election (Ongaro
- * 2014, section 3.6.1). All entries of that log count, as they would if it did. The caller of an uncommitted one was
- * told that the outcome is unknown.
+ * <p>The newest log among a majority of the voters contains every committed entry, because its node could win an
+ * election (Ongaro 2014, section 3.6.1). All entries of that log are applied, as they would be if that node became the
+ * leader. That is safe for uncommitted entries too, because their callers were told that the outcome is unknown.
  *
- * @param disks what each given directory says of itself
+ * @param disks a summary of each given directory
  * @param newest the node whose log was replayed
  * @param state the old replicated state after that log's last entry
- * @param voters the voters; in a change of members that is under way, the new ones
+ * @param voters the voters; if a membership change was in progress, the new ones
  * @param learners the other members
  * @param addresses where the members listen
  */
@@ -37,13 +37,20 @@ record OldCluster(
         List<NodeId> voters,
         List<NodeId> learners,
         SortedMap<NodeId, String> addresses) {
-    /** A disk counts its starts from the time of the first one, in milliseconds. No node fails to join this often. */
+    /**
+     * How far a directory's start number may be ahead of the last one in the log. Start numbers begin at the time of
+     * the first start in milliseconds, and grow by one per start. No node starts this often without joining, so a
+     * larger gap means that the directory belongs to another node.
+     */
     private static final long MOST_UNSEEN_STARTS = 100_000;
 
-    /** The numbers of one directory; see {@link OldLog}. */
+    /** A summary of one data directory. {@link OldLog} explains the components. */
     record Disk(long incarnation, long identity, long lastIndex, long lastTerm) {}
 
-    /** Reads the directories, and refuses them unless they are a majority of one cluster. Holds two logs in memory. */
+    /**
+     * Reads the directories, and rejects them unless they cover a majority of one cluster's voters. At most two logs
+     * are in memory at a time.
+     */
     static OldCluster read(OldRelease release, MigrationPlan plan) throws IOException {
         SortedMap<NodeId, Disk> disks = new TreeMap<>();
         Map.Entry<NodeId, OldLog> newest = null;
@@ -113,7 +120,10 @@ record OldCluster(
                 .toList();
     }
 
-    /** An old directory doesn't name its node. But the log has the number of each node's last start in a view. */
+    /**
+     * Checks that each directory belongs to the node for which it was given. An old directory doesn't record its node's
+     * name, so its start number is compared with the last one that the log has for that node.
+     */
     private static void checkOwners(Map<NodeId, Disk> disks, Configuration members, Map<NodeId, Long> seen) {
         Map<Long, NodeId> byStart = new HashMap<>();
         disks.forEach((node, disk) -> {
@@ -134,7 +144,10 @@ record OldCluster(
         });
     }
 
-    /** A disk that was emptied or repaired has forgotten entries, and doesn't count for the member that had them. */
+    /**
+     * Checks that the directories cover a majority of the voters. A directory that was emptied or repaired doesn't
+     * count, because it may have lost committed entries.
+     */
     private static void checkMajority(Map<NodeId, Disk> disks, List<Server> voters) {
         List<NodeId> missing = voters.stream()
                 .filter(voter -> Optional.ofNullable(disks.get(voter.id()))
@@ -150,7 +163,7 @@ record OldCluster(
         }
     }
 
-    /** Returns the highest number of a start that the log knows, of any node. */
+    /** Returns the highest incarnation (the number of a node's start) that the log records for any node. */
     long lastIncarnation() {
         return Stream.concat(
                         state.call("view").call("snapshot").list("known").stream(),
@@ -160,7 +173,7 @@ record OldCluster(
                 .orElse(0);
     }
 
-    /** Returns the epoch of the newest view. */
+    /** Returns the epoch, which is the number of the cluster's newest view of its members. */
     long epoch() {
         return state.call("view").call("current").number("epoch");
     }

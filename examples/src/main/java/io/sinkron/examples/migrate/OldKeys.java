@@ -28,15 +28,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The old keys in Redis. They are only read, and copied to another prefix. Not thread-safe.
+ * Copies the old cluster's keys in Redis to a new prefix, without changing the originals. Not thread-safe.
  *
- * <p>The key that names the new prefix's owner says how far the copy is. While it ends in {@code unfinished}, nodes
- * refuse the keys. While it ends in {@code migrated}, the copy is complete, and the first node that uses it replaces
- * that word. In both states no node has written a key, so a repetition may delete the copy and begin again.
+ * <p>The key {@code PREFIX:cluster} names the cluster that owns the new prefix, and also records the progress of the
+ * copy. While its value ends in {@code unfinished}, nodes refuse to use the keys. When it ends in {@code migrated}, the
+ * copy is complete, and the first node that uses it replaces that word. In both states no node has written a key yet,
+ * so a repeated migration may delete the copy and start again.
  */
 @NullMarked
 final class OldKeys implements AutoCloseable {
-    /** Copying the largest key of a long queue is one command. */
+    /** The command timeout. It is long because a single command copies the largest key of a long queue. */
     private static final Duration PATIENCE = Duration.ofMinutes(10);
 
     private static final int PAGE = 1_000;
@@ -53,14 +54,14 @@ final class OldKeys implements AutoCloseable {
     private final String from;
     private final String to;
 
-    /** Connects. */
     OldKeys(MigrationPlan.Redis keys) {
         from = keys.oldPrefix() + ":";
         to = keys.newPrefix() + ":";
         try {
             RedisURI uri = parse(keys.uri());
             uri.setTimeout(PATIENCE);
-            // After a fail-over the new primary may lack parts of the copy, so the migration fails instead.
+            // Don't reconnect: after a failover, the new primary may lack parts of the copy, so the migration must
+            // fail.
             client.setOptions(ClientOptions.builder().autoReconnect(false).build());
             connection = client.connect(new StringCodec(ISO_8859_1), uri);
         } catch (RuntimeException e) {
@@ -70,7 +71,7 @@ final class OldKeys implements AutoCloseable {
         redis = connection.sync();
     }
 
-    /** The parser's own message repeats the URI with its password. */
+    /** Parses the URI. The parser's own error message is not passed on, because it contains the password. */
     private static RedisURI parse(String uri) {
         try {
             return RedisURI.create(uri);
@@ -138,7 +139,10 @@ final class OldKeys implements AutoCloseable {
         return queues;
     }
 
-    /** Release 0.1.0 took old keys for its own. It wrote a caller when it read a queue, and settings when it sent. */
+    /**
+     * Checks that a queue is undamaged and fits the logs. If release 0.1.0 was started on the old keys, it treated them
+     * as its own: it wrote the field {@code caller} when it read a queue, and {@code settings} when it sent a message.
+     */
     private void check(String name, Map<String, String> meta, long epoch) {
         String key = "'" + from + "{" + new String(name.getBytes(ISO_8859_1), UTF_8) + "}:meta'";
         if (meta.containsKey("settings")) {
@@ -156,7 +160,7 @@ final class OldKeys implements AutoCloseable {
         return Long.parseLong(meta.getOrDefault("epoch", "0"));
     }
 
-    /** A Redis at its limit may evict keys to make room, the old ones too. */
+    /** Checks that the copy fits into Redis. At its memory limit, Redis might evict keys, including the old ones. */
     private void checkRoom() {
         Map<String, String> info = new TreeMap<>();
         redis.info("memory")
@@ -172,7 +176,7 @@ final class OldKeys implements AutoCloseable {
                     keys -> keys.stream()
                             .mapToLong(key -> Objects.requireNonNullElse(redis.memoryUsage(key), 0L))
                             .sum());
-            // MEMORY USAGE estimates from samples.
+            // Add a quarter as a margin, because MEMORY USAGE only estimates from samples.
             long needed = size + size / 4;
             if (needed > free) {
                 throw new MigrationException("a copy of the old keys needs about " + needed + " bytes, and Redis has "
@@ -181,7 +185,11 @@ final class OldKeys implements AutoCloseable {
         }
     }
 
-    /** One fence replaces those of the keys. Redis removes the copy of a key that had nothing but its fence. */
+    /**
+     * Copies the cache's keys, and returns their number. The old format has a fence (the lowest epoch that may still
+     * write) in each key, and the new one has a single fence for all. A key that had only a fence disappears when that
+     * field is deleted.
+     */
     private long copyMemory(long epoch) {
         eachPage(from, "mem:*", keys -> {
             List<String> copies =
@@ -218,7 +226,10 @@ final class OldKeys implements AutoCloseable {
         return sum.sum();
     }
 
-    /** Passes on the keys of queues and cache memory that match, and not those of a longer prefix. No page is empty. */
+    /**
+     * Scans the queue and cache keys that match a pattern, and passes each non-empty page to {@code use}. Keys of a
+     * longer prefix that merely begins with this one are skipped.
+     */
     private void eachPage(String prefix, String pattern, Consumer<List<String>> use) {
         ScanArgs matching = ScanArgs.Builder.matches(prefix + pattern).limit(PAGE);
         for (ScanCursor cursor = ScanCursor.INITIAL; !cursor.isFinished(); ) {

@@ -8,8 +8,8 @@ import org.jspecify.annotations.NullMarked;
 /**
  * The contents of one old data directory.
  *
- * @param incarnation the number of its last start
- * @param identity which disk of its node it is; 0 for a founder's
+ * @param incarnation the number of the node's last start with this directory
+ * @param identity distinguishes this directory from others that the same node has had; 0 for a founder's original one
  * @param snapshot the latest snapshot
  * @param entries the entries after the snapshot, in order
  */
@@ -32,7 +32,10 @@ record OldLog(long incarnation, long identity, Optional<OldValue> snapshot, List
         return last.map(place -> place.number(component)).orElse(0L);
     }
 
-    /** Whether both logs have an entry of the same index and term with different times, as no two replicas do. */
+    /**
+     * Whether the two logs have entries with the same index and term but different timestamps, which proves that they
+     * come from different clusters.
+     */
     boolean contradicts(OldLog other) {
         for (OldValue entry : entries) {
             long fromEnd = other.lastIndex() - entry.number("index");

@@ -13,14 +13,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The old jar, in a class loader that sees only the JDK. It reads old directories and applies their entries by the old
- * rules. A directory stays locked until this is closed, so that no old node starts on it meanwhile. Not thread-safe.
+ * Runs the old release's jar in a class loader that sees only the JDK, to read old data directories and replay their
+ * logs by the old rules. Each directory stays locked until this object is closed, so that no old node can start on it
+ * meanwhile. Not thread-safe.
  */
 @NullMarked
 final class OldRelease implements Closeable {
     private static final int LOG_FORMAT = 2;
 
-    /** For reading, the size of new segments doesn't matter. */
+    /** The old classes require a size for new segments. Any value works, because nothing is written. */
     private static final int ANY_SEGMENT_BYTES = 64 << 20;
 
     private final URLClassLoader loader;
@@ -41,7 +42,7 @@ final class OldRelease implements Closeable {
         }
     }
 
-    /** Locks a directory and reads it as a start would, but changes no file of the log. */
+    /** Locks a directory and reads its log as a starting node would, but without changing any log file. */
     OldLog read(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             throw new MigrationException("'" + directory + "' is not a directory");

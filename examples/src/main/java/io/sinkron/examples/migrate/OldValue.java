@@ -31,7 +31,10 @@ record OldValue(Object value) {
         }
     };
 
-    /** Calls a method, such as the accessor of a record's component. Overloads must be called in one form only. */
+    /**
+     * Calls a method, such as a record's accessor. Methods are cached by name, so only one overload of each may be
+     * used.
+     */
     OldValue call(String name, Object... arguments) {
         Object[] plain = plain(arguments);
         Method method =
@@ -114,7 +117,7 @@ record OldValue(Object value) {
 
     private OldValue reflect(Reflection reflection) {
         try {
-            // A method without a result returns its receiver.
+            // If the method is void or returns null, wrap the receiver instead, because an OldValue can't hold null.
             return new OldValue(Objects.requireNonNullElse(reflection.run(), value));
         } catch (InvocationTargetException e) {
             if (e.getCause() instanceof OutOfMemoryError noMemory) {
@@ -127,7 +130,7 @@ record OldValue(Object value) {
         }
     }
 
-    /** Returns the refusal of a jar that isn't the expected one. */
+    /** Returns the exception for a jar that isn't the expected release. */
     static MigrationException wrongJar(String reason) {
         return new MigrationException(
                 "--old-jar is not the jar of commit bb08cdf, which wrote log format 2: " + reason);

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Copies one old queue in Redis to keys of the format of release 0.1.0; its scripts describe that format. Keys and
- * values are texts of one character a byte. Not thread-safe.
+ * Copies one old queue in Redis to keys in the format of release 0.1.0, which that release's Lua scripts define. Binary
+ * keys and values are handled as ISO-8859-1 strings, with one character per byte. Not thread-safe.
  */
 @NullMarked
 final class QueueCopy {
@@ -36,10 +36,13 @@ final class QueueCopy {
             "dedups",
             "dedup-ages");
 
-    /** Ends the settings, and the records of deliveries and requests. */
+    /** The padding that the new format has at the end of the settings, and of each delivery and request record. */
     private static final String PADDING = " ".repeat(24);
 
-    /** The end of the state of a queue without plain messages. */
+    /**
+     * The last fields of a queue's state, all zero. They describe messages that are stored outside the sorted sets, of
+     * which a copied queue has none.
+     */
     private static final String NO_PLAIN_MESSAGES = "\0".repeat(23);
 
     private static final int BUCKET = 256;
@@ -50,7 +53,7 @@ final class QueueCopy {
     private final String to;
     private final Map<String, String> meta;
 
-    /** Where dead letters go that are still here: a plus sign and a queue's name, or empty. */
+    /** The target of the dead letters that still wait in this queue: a plus sign and a queue's name, or empty. */
     private String graveyard;
 
     /**
@@ -91,14 +94,17 @@ final class QueueCopy {
                 + counted(graveyard)
                 + counted("")
                 + PADDING;
-        // Acknowledgements weren't counted.
+        // The third field, the number of acknowledgements, is 0 because the old release didn't count them.
         String state =
                 i8(number("mark", 0)) + i8(number("sequence", 0)) + i8(0) + i4(takeNewestBucket()) + NO_PLAIN_MESSAGES;
         redis.hset(to + "meta", Map.of("epoch", Long.toString(epoch), "state", state, "settings", settings));
         return redis.hlen(to + "body") + redis.hlen(to + "moves");
     }
 
-    /** The messages of the newest bucket are counted in the queue's state instead. */
+    /**
+     * Removes the newest bucket (a range of sequence numbers) from the copied bucket counts, and returns its number of
+     * messages. The new format keeps that number in the queue's state.
+     */
     private int takeNewestBucket() {
         String bucket = String.format(Locale.ROOT, "%010x", number("sequence", 0) / BUCKET);
         String size = redis.hget(to + "buckets", bucket);
@@ -107,7 +113,10 @@ final class QueueCopy {
         return size == null ? 0 : Integer.parseInt(size);
     }
 
-    /** A record gains the number of failures. By the old rules every delivery that has ended was one. */
+    /**
+     * Copies delivery records, and adds the number of failures to each. In the old release, every delivery that ended
+     * without an ack counted as a failure.
+     */
     private void deliveries(Map<String, String> page) {
         String[] keys = page.keySet().toArray(String[]::new);
         List<Double> inFlightUntil = redis.zmscore(from + "flight", keys);
@@ -122,7 +131,11 @@ final class QueueCopy {
         redis.hset(to + "deliveries", records);
     }
 
-    /** An old record has a flag for a dead letter, the target, the reason and the message. A dead letter loses its target. */
+    /**
+     * Copies the messages that are waiting to move to another queue. An old record consists of a dead-letter flag, the
+     * target, the reason and the message. In the new format, a dead letter has an empty target, and goes to
+     * {@link #graveyard}.
+     */
     private void moves(Map<String, String> page) {
         page.forEach((key, old) -> {
             boolean isDead = old.charAt(0) == 1;

@@ -1,6 +1,6 @@
 /**
  * {@code sinkron migrate}: turns the data of a stopped cluster from before release 0.1.0 (log format 2) into that of a
- * new cluster. {@code Migration} has the order of the steps. The old rules aren't part of this project: the old jar
+ * new cluster. {@code Migration} runs the steps. This project doesn't contain the old release's logic: the old jar
  * reads and replays its own log ({@code OldRelease}). The results are written in the formats of release 0.1.0, which
  * never change ({@code FirstLevelImage}, {@code QueueCopy}).
  */
