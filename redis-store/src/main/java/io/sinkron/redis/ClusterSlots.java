@@ -24,31 +24,33 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows which primary serves each slot of a Redis Cluster. Any node can tell, also a replica. One node is asked for as
- * long as all goes well; after failures the others take turns, those that the cluster has named and those of the URI.
- * Thread-safe.
+ * Tracks which primary serves each slot of a Redis Cluster, by sending {@code CLUSTER SLOTS} to one of its nodes, which
+ * may be a replica. The same node is asked until something fails. Then the other nodes are tried in rotation: those
+ * that the cluster has reported, and those in the URI. Thread-safe.
  */
 @NullMarked
 final class ClusterSlots {
-    /** While calls fail, the next node is asked after so long: this one may be cut off from the others. */
+    /**
+     * While calls fail, another node is asked after this time, because the current one may be cut off from the rest.
+     */
     private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The least pause between two questions. */
+    /** The minimum pause between two queries for the slots. */
     private static final long PAUSE_MILLIS = 50;
 
     private static final Pattern MOVED = Pattern.compile("MOVED (\\d{1,5}) \\[?(\\S*?)]?:(\\d{1,5})");
 
-    /** The node that is asked. */
+    /** The node that is currently asked for the slots, and since when. */
     private record Source(Host host, StatefulRedisConnection<byte[], byte[]> connection, long since) {}
 
     private final RedisServers servers;
     private final List<Host> seeds;
     private final Consumer<Set<Host>> onChange;
 
-    /** Replaced as a whole; null for a slot whose primary was never known. */
+    /** The primary of each slot; null if it was never known. The array is replaced as a whole, never modified. */
     private volatile @Nullable Host[] primaries = new Host[SlotHash.SLOT_COUNT];
 
-    /** The nodes that can be asked. Guarded by this, as the fields below. */
+    /** The nodes that can be asked for the slots. This field and those below are guarded by {@code this}. */
     private List<Host> nodes;
 
     private @Nullable Source source;
@@ -57,7 +59,11 @@ final class ClusterSlots {
     private boolean isTroubled;
     private volatile String trouble = "";
 
-    /** @param onChange gets all primaries, before any slot leads to them */
+    /**
+     * Creates a table in which no slot is known yet.
+     *
+     * @param onChange receives the set of all primaries, before {@link #primaryOf} can return a new one
+     */
     ClusterSlots(RedisServers servers, List<Host> seeds, Consumer<Set<Host>> onChange) {
         this.servers = servers;
         this.seeds = seeds;
@@ -79,17 +85,17 @@ final class ClusterSlots {
                 .findFirst();
     }
 
-    /** Returns whether a node has told where the slots are. */
+    /** Returns whether the primary of at least one slot is known. */
     boolean isKnown() {
         return Arrays.stream(primaries).anyMatch(Objects::nonNull);
     }
 
-    /** Returns why the last question failed. */
+    /** Returns the error message of the last failed query for the slots; empty if none has failed. */
     String trouble() {
         return trouble;
     }
 
-    /** Takes note of a failed call to a node, and follows the address if the error is {@code MOVED}. */
+    /** Handles a failed call to a node by refreshing the slots. A {@code MOVED} error updates its slot immediately. */
     void failed(Host node, Throwable error) {
         Matcher moved = MOVED.matcher(StoreErrors.rootMessage(error));
         synchronized (this) {
@@ -107,7 +113,7 @@ final class ClusterSlots {
         refresh();
     }
 
-    /** Asks where the slots are, unless a question is under way. */
+    /** Queries the slots, unless a query is in progress or has just ended. */
     void refresh() {
         synchronized (this) {
             if (isAsking) {
@@ -187,7 +193,10 @@ final class ClusterSlots {
         primaries = found;
     }
 
-    /** An empty name means the host that has answered, and {@code ?} an unknown one. */
+    /**
+     * Converts a host from a Redis reply. An empty name means the answering node's host. Returns null for {@code ?} or
+     * port 0, which mean that the address is unknown.
+     */
     private static @Nullable Host host(String name, int port, Host answering) {
         return name.equals("?") || port == 0 ? null : new Host(name.isEmpty() ? answering.name() : name, port);
     }

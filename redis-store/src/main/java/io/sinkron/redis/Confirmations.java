@@ -24,24 +24,31 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits until replicas and the disk have the writes of one connection. {@code WAIT} and {@code WAITAOF} cover all
- * that Redis had done up to their connection's last write, and block all later commands. So one of each is under way at
- * a time, and serves every call that was answered before it. Thread-safe.
+ * Waits until the writes of one connection have reached the Redis replicas and the disk. {@code WAIT} and
+ * {@code WAITAOF} cover everything that Redis had done up to their connection's last write, and block all later
+ * commands on that connection. Only one <em>round</em> of these commands is therefore in progress at a time, and it
+ * confirms every call that was answered before it. Thread-safe.
  */
 @NullMarked
 final class Confirmations {
-    /** With {@code appendfsync everysec} Redis forces its file so often. */
+    /** The interval at which Redis forces its file to disk with {@code appendfsync everysec}. */
     static final Duration FORCE_INTERVAL = Duration.ofSeconds(1);
 
-    /** A wait for the disk that took so long has ended with a force, and the next force is an interval away. */
+    /**
+     * A {@code WAITAOF} that takes this long must have waited for a periodic force, so the next force is a whole
+     * interval away.
+     */
     private static final long BLOCKED_NANOS = FORCE_INTERVAL.toNanos() / 10;
 
-    /** How long the connection then stays free, so that the callers' next writes get into the next force. */
+    /**
+     * How long the next round is delayed after a wait for a periodic force. The connection isn't blocked meanwhile, so
+     * the callers' next writes reach Redis in time for the next force.
+     */
     private static final long GATHER_NANOS = FORCE_INTERVAL.toNanos() / 2;
 
     private static final ByteArrayCodec CODEC = ByteArrayCodec.INSTANCE;
 
-    /** A command that the client library doesn't name. */
+    /** A Redis command for which the client library has no constant. */
     private record Keyword(String text) implements ProtocolKeyword {
         static final Keyword WAITAOF = new Keyword("WAITAOF");
 
@@ -91,8 +98,9 @@ final class Confirmations {
     }
 
     /**
-     * Returns the confirmation for a command whose answer has arrived. Answers arrive in the order of their commands,
-     * so Redis has done that command before any wait that is still unanswered. Fails as "maybe applied".
+     * Returns a future that completes when the write whose answer has just arrived is confirmed. An unanswered round
+     * can be shared, because answers arrive in command order, so Redis ran the write before that round's commands. If
+     * the future fails, the write may or may not have been applied.
      */
     synchronized CompletableFuture<Void> next() {
         if (round == null || round.commands().get(0).isDone()) {
@@ -147,7 +155,11 @@ final class Confirmations {
         return command;
     }
 
-    /** @param problem what is wrong with the answer; empty for nothing */
+    /**
+     * Fails the wait with a {@link StoreException} if its answer doesn't confirm the write.
+     *
+     * @param problem describes what is wrong with an answer, or returns an empty string if it is fine
+     */
     private static <T> CompletableFuture<T> confirmed(CompletableFuture<T> wait, Function<T, String> problem) {
         return wait.handle((answer, error) -> {
             String what = error == null

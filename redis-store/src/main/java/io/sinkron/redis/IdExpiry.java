@@ -14,16 +14,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Removes deduplication ids and idempotency keys from Redis when their time is over. It needs no call of a queue, no
- * claim and no free memory, so it also serves idle queues and a full Redis. It knows the queues that this store has
- * used; an owner claims each of its queues when it starts. Thread-safe.
+ * Removes expired deduplication ids and idempotency keys from Redis. A <em>visit</em> runs a script that does so for
+ * one queue. It needs neither a call to the queue, nor ownership of it, nor free memory, so it also works for idle
+ * queues and in a full Redis. Only queues that this store has used are visited, which includes all queues that this
+ * member owns, because an owner claims each of its queues when it starts. Thread-safe.
  */
 @NullMarked
 final class IdExpiry {
-    /** Twice as many queues as an owner keeps. The sends and sweeps of further ones still remove ids. */
+    /**
+     * The maximum number of tracked queues, twice as many as an owner keeps. The ids of further queues are still
+     * removed by their own sends and sweeps.
+     */
     private static final int MAX_QUEUES = 1 << 17;
 
-    /** How many queues are visited side by side; a visit takes Redis about a millisecond at most. */
+    /** How many queues are visited concurrently. A visit takes Redis about a millisecond at most. */
     private static final int AT_ONCE = 4;
 
     /** The longest pause between two visits of a queue that has ids, because Redis's clock may jump. */
@@ -35,7 +39,10 @@ final class IdExpiry {
     private final String prefix;
     private final Supplier<String> clock;
 
-    /** When each queue is to be visited, by {@link System#nanoTime}. Guarded by this, as the fields below. */
+    /**
+     * When each queue's next visit is due, by {@link System#nanoTime}. This field and those below are guarded by
+     * {@code this}.
+     */
     private final Map<String, Long> visits = new HashMap<>();
 
     private final Set<String> due = new LinkedHashSet<>();
@@ -47,14 +54,15 @@ final class IdExpiry {
         this.clock = clock;
     }
 
-    /** Takes operations that have ended. They may have stored ids, or changed how long ids stay. */
+    /** Schedules a visit after operations on a queue, because they may have stored ids or changed how long ids stay. */
     void used(String queue, List<QueueOp> operations) {
         long soonest = Long.MAX_VALUE;
         for (QueueOp operation : operations) {
             if (operation instanceof QueueOp.Claim || operation instanceof QueueOp.Configure) {
                 soonest = SOON_MILLIS;
             } else if (operation instanceof QueueOp.Enqueue enqueue) {
-                // All else that an enqueue stores lasts longer than the longest pause.
+                // Only deduplication ids need an early visit, because everything else that an enqueue stores lasts
+                // longer than MAX_PAUSE_MILLIS.
                 boolean hasIds = enqueue.messages().stream()
                         .anyMatch(message -> message.dedupId().isPresent());
                 soonest = Math.min(soonest, hasIds ? SOON_MILLIS : MAX_PAUSE_MILLIS);
@@ -93,7 +101,11 @@ final class IdExpiry {
         visitNext(true);
     }
 
-    /** @param mayGoOn false after a failure; the next tick then continues */
+    /**
+     * Visits the next due queues, and repeats until none is left.
+     *
+     * @param mayGoOn false after a failure, which stops the visits until the next {@link #tick}
+     */
     private void visitNext(boolean mayGoOn) {
         List<String> queues = take(mayGoOn && routes.refusal() == null ? AT_ONCE : 0);
         if (!queues.isEmpty()) {

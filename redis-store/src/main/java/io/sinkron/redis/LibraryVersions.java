@@ -8,12 +8,15 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
-/** Explains the failure of a start whose Lettuce and Netty don't fit together. An application chooses both versions. */
+/**
+ * Explains a startup failure that is caused by incompatible versions of Lettuce and Netty. That can happen because the
+ * application chooses both versions.
+ */
 @NullMarked
 final class LibraryVersions {
     private LibraryVersions() {}
 
-    /** Returns the exception for a class or method that Lettuce has missed. */
+    /** Returns an explanatory exception for a class or method that Lettuce couldn't find. */
     static IOException mismatch(LinkageError cause) {
         return new IOException(
                 "Lettuce " + version(RedisClient.class) + " cannot run with Netty " + nettyVersions() + " ("

@@ -16,28 +16,32 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices that a queue came back from Redis older than what this node has acknowledged. A queue counts its sends and
- * its acks, and both counts only grow. So the store remembers how far they were, and reads them again when another
- * server answers. The read goes ahead of the queue's next call on the same connection, so nothing waits for it.
+ * Detects that Redis has lost writes to a queue that this node had acknowledged, as can happen in a failover. A queue
+ * counts its sends and its acks, and both counts only grow. This class remembers the counts, and reads them again when
+ * a different Redis server answers. The read is sent ahead of the queue's next call on the same connection, so no call
+ * waits for it.
  *
- * <p>A loss stays unseen if the node has restarted as well, or if a newer owner has claimed the queue first.
+ * <p>A loss goes undetected if this node has restarted too, or if a newer owner has claimed the queue first.
  * Thread-safe.
  */
 @NullMarked
 final class LostWrites {
-    /** How long a loss is listed. */
+    /** How long a loss is reported as a finding. */
     static final Duration LISTED = Duration.ofMinutes(15);
 
-    /** Half the life of the fence, which is all that shows that another owner has dropped a queue. */
+    /**
+     * How long an unused queue's counts are remembered. This is half the lifetime of the fence key in Redis. Once that
+     * key has expired, a queue that another owner has dropped would look like a loss.
+     */
     private static final Duration REMEMBERED = Duration.ofHours(12);
 
     private static final int MAX_QUEUES = 65_536;
     private static final int MAX_LISTED = 16;
 
-    /** How many idle queues are read in a second. */
+    /** The maximum number of idle queues that one {@link #tick} reads. */
     private static final int MAX_READS = 1_000;
 
-    /** The least that a queue has counted, as far as this node knows. */
+    /** Lower bounds of a queue's send and ack counts, as far as this node has seen them. */
     private static final class Counts {
         private final long epoch;
         private long sent;
@@ -58,7 +62,7 @@ final class LostWrites {
     private final String prefix;
     private final LongSupplier nanos;
 
-    /** The least recently used first. Guarded by this, as the fields below. */
+    /** The counts of each queue, least recently used first. This field and those below are guarded by {@code this}. */
     private final Map<String, Counts> queues = new LinkedHashMap<>(16, 0.75f, true);
 
     private final Map<String, Loss> losses = new LinkedHashMap<>();
@@ -73,7 +77,7 @@ final class LostWrites {
         this.nanos = nanos;
     }
 
-    /** To be called before operations are sent. */
+    /** Call this before sending operations. Reads the queue's counts if its server or its owner's epoch is new. */
     void sending(String queue, long epoch, List<QueueOp> operations, RedisChannel channel) {
         String server = channel.server();
         Counts counts;
@@ -96,7 +100,7 @@ final class LostWrites {
         read(queue, counts, epoch, channel);
     }
 
-    /** Takes the answers of operations, which are as safe as was asked for. */
+    /** Updates the counts from the answers to operations, once they are as durable as the configuration requires. */
     synchronized void acknowledged(String queue, long epoch, List<QueueAnswer> answers, RedisChannel channel) {
         Counts counts = queues.get(queue);
         if (counts == null || counts.epoch != epoch || !counts.server.equals(channel.server())) {
@@ -114,7 +118,9 @@ final class LostWrites {
         }
     }
 
-    /** Reads the idle queues if another server answers. Call this about once a second. */
+    /**
+     * If a different Redis server is answering, checks the counts of the idle queues. Call this about once a second.
+     */
     void tick() {
         List<String> present = routes.servers();
         Map<String, Counts> known;
@@ -149,7 +155,8 @@ final class LostWrites {
         var unused = channel.fields(meta, "epoch", "state")
                 .thenAcceptBoth(
                         channel.fields(QueueKeys.fence(prefix, meta, routes.isCluster()), "epoch"), (own, fence) -> {
-                            // The state begins with the queue's time, its sends and its acks.
+                            // The state begins with three 8-byte numbers: the queue's time, its send count and its ack
+                            // count.
                             ByteBuffer state = ByteBuffer.wrap(own.get(1) instanceof byte[] it ? it : new byte[24]);
                             Counts found = new Counts(epoch);
                             found.sent = state.getLong(8);
@@ -164,7 +171,11 @@ final class LostWrites {
         return digits instanceof byte[] text ? Long.parseLong(new String(text, StandardCharsets.US_ASCII)) : 0;
     }
 
-    /** @param claimed the epoch of the queue's last owner, as Redis has it */
+    /**
+     * Replaces the known counts with those found in Redis, and reports a loss if they have decreased.
+     *
+     * @param claimed the epoch of the queue's last owner according to Redis; if it is newer, no loss is reported
+     */
     private synchronized void compare(String queue, Counts known, Counts found, long claimed) {
         found.usedAt = known.usedAt;
         if (!queues.replace(queue, known, found)) {

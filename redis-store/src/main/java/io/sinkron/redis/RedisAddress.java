@@ -19,11 +19,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A Redis URI, taken apart. Immutable.
+ * A parsed Redis URI. Immutable.
  *
- * <p>Generated passwords contain {@code /}, {@code ?}, {@code #} and {@code @}. A general URI parser ends the password
- * there and takes its rest for a host or a path, which then appears in messages and in queries to the name server. So
- * the credentials end at the last {@code @} before the parameters, and no error repeats any part of the text.
+ * <p>Generated passwords often contain {@code /}, {@code ?}, {@code #} and {@code @}. A general URI parser ends the
+ * password at such a character and treats the rest as a host or a path, which then leaks into messages and DNS queries.
+ * This class therefore ends the credentials at the last {@code @} before the parameters, and its error messages never
+ * quote the URI.
  */
 @NullMarked
 final class RedisAddress {
@@ -35,7 +36,7 @@ final class RedisAddress {
         }
     }
 
-    /** The names are case-insensitive. {@code timeout} is allowed and has no effect. */
+    /** The known query parameters, which are case-insensitive. {@code timeout} is accepted but has no effect. */
     private static final List<String> PARAMETERS = List.of(
             "acknowledge",
             "clientName",
@@ -109,7 +110,7 @@ final class RedisAddress {
         checkPairs();
     }
 
-    /** Some clients want the credentials before each host. */
+    /** Removes credentials that are repeated before each host, a form that some other Redis clients require. */
     private static String withoutRepeatedCredentials(String rest) {
         int at = rest.indexOf('@');
         return at <= 0 ? rest : rest.replace("," + rest.substring(0, at + 1), ",");
@@ -166,7 +167,7 @@ final class RedisAddress {
         }
     }
 
-    /** A text with a {@code %} that begins no escape was not encoded, and counts as it is. */
+    /** Percent-decodes a text. If it has a {@code %} that begins no valid escape, it is assumed not to be encoded. */
     private static String decode(String text) {
         return BARE_PERCENT.matcher(text).find()
                 ? text
@@ -186,7 +187,7 @@ final class RedisAddress {
         return Optional.ofNullable(parameters.get(name));
     }
 
-    /** Returns a sentence for each unknown parameter. */
+    /** Returns a warning for each unknown parameter. */
     List<String> warnings() {
         return List.copyOf(warnings);
     }
@@ -232,8 +233,8 @@ final class RedisAddress {
     /**
      * Returns how to connect to a Sentinel.
      *
-     * @param asksForPassword whether the Sentinel has refused a connection without credentials. It then gets those of
-     *     Redis, unless the URI has its own for Sentinel
+     * @param asksForPassword whether the Sentinel has refused a connection without credentials. If so, it gets the
+     *     Redis credentials, unless the URI has separate ones for Sentinel
      */
     RedisURI sentinel(Host host, boolean asksForPassword, Duration timeout) {
         if (has("sentinelPassword")) {
@@ -249,8 +250,8 @@ final class RedisAddress {
 
     private RedisURI build(RedisURI.Builder builder, String name, String secret, Duration timeout) {
         if (!secret.isEmpty()) {
-            // With withPassword, Lettuce 7 logs in on the JVM's common pool. There the login waits for the
-            // application's tasks, and "Connection closed prematurely" can replace the reason for a refusal.
+            // Avoid withPassword, with which Lettuce 7 logs in on the JVM's common pool. There the login would wait for
+            // the application's tasks, and "Connection closed prematurely" could hide the reason for a refusal.
             String username = name.isEmpty() ? null : name;
             builder.withAuthentication(new StaticCredentialsProvider(username, secret.toCharArray()));
         }
@@ -266,7 +267,7 @@ final class RedisAddress {
         return scheme + "://" + (password.isEmpty() ? "" : encode(user) + ":" + encode(password) + "@") + location;
     }
 
-    /** Returns where the URI leads, without credentials and parameters. */
+    /** Returns the URI without its credentials and parameters, so that it is safe to log. */
     @Override
     public String toString() {
         return scheme + "://" + socket + hosts.stream().map(Host::toString).collect(Collectors.joining(","))

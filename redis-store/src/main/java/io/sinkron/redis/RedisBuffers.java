@@ -25,9 +25,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes Lettuce keep commands and answers on the heap. By default it holds each of them whole in direct memory, of which
- * a container may have only 10 MiB. Here only the piece that a socket reads or writes is in direct memory. If even that
- * can't be had, a finding says so. Thread-safe.
+ * Makes Lettuce keep commands and answers on the heap. By default it holds each of them whole in direct memory, of
+ * which a container may have only 10 MiB. Here only the piece that a socket reads or writes is in direct memory. If
+ * even that allocation fails, a finding reports it. Thread-safe.
  */
 @NullMarked
 @SuppressWarnings("FutureReturnValueIgnored") // a channel reports its failures to its handlers
@@ -43,7 +43,11 @@ final class RedisBuffers implements NettyCustomizer {
     private final LongSupplier nanos;
     private volatile @Nullable Shortage shortage;
 
-    /** @param nanos the clock by which the finding ends */
+    /**
+     * Creates the customizer.
+     *
+     * @param nanos the monotonic clock, which decides when the finding expires
+     */
     RedisBuffers(LongSupplier nanos) {
         this.nanos = nanos;
     }
@@ -68,7 +72,7 @@ final class RedisBuffers implements NettyCustomizer {
                         "a connection to Redis got no direct memory (-XX:MaxDirectMemorySize): " + last.reason()));
     }
 
-    /** Gives out heap buffers, unless a socket asks for a direct one. */
+    /** Allocates heap buffers, unless a socket asks for a direct one. */
     private final class HeapFirst extends AbstractByteBufAllocator {
         HeapFirst() {
             super(false);
@@ -82,7 +86,7 @@ final class RedisBuffers implements NettyCustomizer {
         @Override
         protected ByteBuf newDirectBuffer(int capacity, int maxCapacity) {
             try {
-                // The transport uses this pool too. It keeps no memory in reserve where direct memory is scarce.
+                // Share the pool that Sinkron's Netty transport uses. It reserves no memory if direct memory is scarce.
                 return PooledByteBufAllocator.DEFAULT.directBuffer(capacity, maxCapacity);
             } catch (OutOfMemoryError e) {
                 shortage = new Shortage(String.valueOf(e.getMessage()), nanos.getAsLong());
@@ -97,8 +101,8 @@ final class RedisBuffers implements NettyCustomizer {
     }
 
     /**
-     * Writes long commands piece by piece, as the socket has room. It closes the connection after a failed write and at
-     * the end of TLS, where Netty would leave it open.
+     * Writes long commands in pieces, as the socket has room for them. It also closes the connection after a failed
+     * write or when the peer ends TLS, because Netty would leave it open.
      */
     private static final class Pieces extends ChunkedWriteHandler {
         @Override

@@ -13,7 +13,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
-/** Counts the messages that the script has dropped for lack of a dead-letter queue. Thread-safe. */
+/**
+ * Counts the messages that the queues' Lua script has discarded because their queue has no dead-letter queue, and
+ * reports them as findings. Thread-safe.
+ */
 @NullMarked
 final class RedisDrops {
     private static final Pattern COUNTS = Pattern.compile("#([0-9]{1,9}) ([0-9]{1,9}) ([0-9]{1,9})");
@@ -25,7 +28,9 @@ final class RedisDrops {
         this.nanos = nanos;
     }
 
-    /** Returns the replies of a queue's operations, without the counts of drops that may follow them. */
+    /**
+     * Records the counts of discarded messages that may follow a queue's replies, and returns the replies without them.
+     */
     List<?> take(String queue, List<?> replies) {
         if (replies.isEmpty()
                 || !(replies.get(replies.size() - 1) instanceof byte[] last && last.length > 0 && last[0] == '#')) {

@@ -10,18 +10,18 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Says what is wrong with the servers behind some connections, from what the connections have seen. */
+/** Derives findings about the Redis servers from the state of the connections to them. */
 @NullMarked
 final class RedisFindings {
-    /** How Redis refuses a user, a password or a command. */
+    /** Matches the errors with which Redis refuses a user, a password or a command. */
     private static final Pattern DENIED = Pattern.compile("\\b(WRONGPASS|NOAUTH|NOPERM|ERR AUTH|invalid password)\\b");
 
     private RedisFindings() {}
 
     /**
-     * Returns one finding for each trouble, however many connections have it.
+     * Returns one finding for each problem, however many connections it affects.
      *
-     * @param refusal why the keys are not this cluster's; null if they are
+     * @param refusal why this cluster may not use the keys in Redis; null if it may
      */
     static List<Finding> of(List<RedisChannel> channels, @Nullable StoreException refusal) {
         if (refusal != null) {
@@ -48,7 +48,11 @@ final class RedisFindings {
         return List.copyOf(found.values());
     }
 
-    /** The other risks are choices that many operators make; with this one an orderly restart loses messages. */
+    /**
+     * Returns the finding for a risky Redis setting. Most risks are only warnings, because many operators accept them.
+     * It is an error if the Redis user {@code default} may not write, because even an orderly restart then loses
+     * messages.
+     */
     private static Finding notDurable(String setting, String risk) {
         Finding usual = FindingCode.REDIS_NOT_DURABLE.finding(setting, risk);
         return setting.equals(DurabilityCheck.DEFAULT_USER)

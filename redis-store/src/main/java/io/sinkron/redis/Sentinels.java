@@ -21,31 +21,31 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Asks the Sentinels for the primary, and tells the connections to it when they must end. Thread-safe.
+ * Asks the Redis Sentinels for the primary, and ends the connections to a primary that is being replaced. Thread-safe.
  *
- * <p>In a planned fail-over the old primary accepts writes for ten more seconds, and then discards them. The Sentinel
- * that runs the fail-over announces it some tenths of a second before it promotes the replica. From that announcement
- * until the promotion there is no primary, so the replica receives all that was acknowledged. The other Sentinels name
- * the old primary meanwhile. So all Sentinels are followed, also those that the URI omits, and the newest
- * configuration counts.
+ * <p>In a planned failover, the old primary accepts writes for ten more seconds, and then discards them. The Sentinel
+ * that runs the failover announces it a few tenths of a second before it promotes the replica. This class reports no
+ * primary between the announcement and the promotion, so the replica receives every acknowledged write. The other
+ * Sentinels still name the old primary during that time. This class therefore listens to all Sentinels, including those
+ * that the URI omits, and trusts the newest configuration.
  */
 @NullMarked
 final class Sentinels {
     /**
      * The primary, as the Sentinels have named it.
      *
-     * @param epoch of the configuration that names it
-     * @param announcements how many fail-overs had been announced before the question
+     * @param epoch the epoch of the Sentinel configuration that names it
+     * @param announcements how many fail-overs had been announced before the Sentinels were asked
      */
     record Primary(Host host, long epoch, long announcements) {}
 
     /** The most Sentinels that are followed, unless the URI names more. */
     private static final int MAX_SENTINELS = 16;
 
-    /** How long an answer waits for Sentinels that are not connected. */
+    /** Once the connected Sentinels have answered, how much longer a query waits for those that are not connected. */
     private static final long GRACE_MILLIS = 500;
 
-    /** The pause between two questions during a fail-over. */
+    /** The pause between two queries during a failover. */
     private static final long POLL_MILLIS = 50;
 
     private final RedisDialer dialer;
@@ -53,7 +53,7 @@ final class Sentinels {
     private final Duration timeout;
     private final ScheduledExecutorService timer;
 
-    /** Guarded by this, as the fields below. */
+    /** The known Sentinels. This field and those below are guarded by {@code this}. */
     private final Map<Host, SentinelConnection> sentinels = new LinkedHashMap<>();
 
     /** The primary of each open connection, by the future that ends the connection. */
@@ -102,9 +102,9 @@ final class Sentinels {
     }
 
     /**
-     * Follows a new connection to the primary.
+     * Registers a new connection to the primary, so that a failover ends it.
      *
-     * @param end is completed with the reason as soon as no answer on the connection may count
+     * @param end is completed with the reason as soon as the answers on this connection can't be trusted any more
      */
     void follow(Primary primary, CompletableFuture<String> end) {
         synchronized (this) {
@@ -130,7 +130,7 @@ final class Sentinels {
     void check() {
         Map<CompletableFuture<String>, Primary> open;
         synchronized (this) {
-            open = Map.copyOf(followers); // a later connection may rest on a later answer
+            open = Map.copyOf(followers); // copied first: a later connection may be based on a newer answer
         }
         var unused = ask().thenAccept(report -> open.forEach((end, primary) -> {
             if (report.epoch() < primary.epoch()) {
@@ -184,7 +184,8 @@ final class Sentinels {
             List<Throwable> failures = answers.stream()
                     .map(answer -> Waits.join(answer.handle((report, error) -> error)))
                     .toList();
-            // A start tries again after a silence, but not if a Sentinel has refused the password or the name.
+            // Attach the causes only if no Sentinel has refused the password or the name. Startup retries if it finds a
+            // connection failure among them, and a retry can't fix a refusal.
             if (failures.stream().noneMatch(StoreErrors::isRefusal)) {
                 failures.forEach(none::addSuppressed);
             }
