@@ -31,9 +31,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the calls of caches as the application has made them, such as {@code prices.put("apples", 101)}. The node's own
- * calls wouldn't do: they have keys and values as bytes, several of them make one call, and a hit makes none. Not
- * thread-safe.
+ * Records cache calls in the simulation's journal as the application made them, such as {@code prices.put("apples",
+ * 101)}. The node's internal calls are unsuitable for that: their keys and values are bytes, one API call can make
+ * several of them, and a cache hit makes none. Not thread-safe.
  */
 @NullMarked
 final class CacheCalls {
@@ -45,12 +45,16 @@ final class CacheCalls {
 
     private record Open(CompletableFuture<?> future, Consumer<@Nullable Object> end) {}
 
-    /** @param journal takes the begin of a call, and returns what takes its outcome */
+    /**
+     * Creates a recorder.
+     *
+     * @param journal records the start of a call, and returns the consumer that records its outcome
+     */
     CacheCalls(Function<String, Consumer<String>> journal) {
         this.journal = journal;
     }
 
-    /** Returns a cache that tells its calls; the same one for the same cache. */
+    /** Returns a proxy of the cache that records its calls. The same cache always gets the same proxy. */
     Object telling(CoherentCache<?, ?> cache) {
         return proxies.computeIfAbsent(
                 cache,
@@ -60,7 +64,10 @@ final class CacheCalls {
                         (proxy, method, arguments) -> call(cache, proxy, method, arguments)));
     }
 
-    /** Ends the asynchronous calls that are done. A dependent stage would tell sooner, but would change the run. */
+    /**
+     * Records the outcomes of the asynchronous calls that have completed. It polls, because attaching a stage to their
+     * futures would change the course of the simulation.
+     */
     void poll() {
         for (Iterator<Open> calls = open.iterator(); calls.hasNext(); ) {
             Open call = calls.next();
@@ -113,7 +120,7 @@ final class CacheCalls {
                 .collect(Collectors.joining(", "));
         Consumer<String> end =
                 journal.apply((cache.name().isEmpty() ? "cache" : cache.name()) + "." + name + "(" + shown + ")");
-        // A put returns a version, which a reader would take for a value.
+        // Don't show the version that a put returns, because a reader would mistake it for a value.
         boolean isVersion = name.startsWith("put") && !name.startsWith("putIfAbsent");
         return result -> {
             if (result instanceof Throwable failure) {

@@ -6,7 +6,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
-/** Shows a person who waits for a test that the simulation goes on. A short simulation prints nothing. Thread-safe. */
+/**
+ * Prints progress lines, so that someone who waits for a test can see that the simulation is still running. A short
+ * simulation prints nothing. Thread-safe.
+ */
 @NullMarked
 final class Progress {
     private static final long QUIET_NANOS = Duration.ofSeconds(5).toNanos();

@@ -25,7 +25,7 @@ final class ClientCuts {
         this.clients = clients;
     }
 
-    /** Draws a direction between a client and its member. */
+    /** Returns the link between a client and its member, in a randomly chosen direction. */
     Cut link(NodeId client, SeededRandom source) {
         NodeId member = memberOf(client, source);
         return source.nextBoolean() ? new Cut(client, member) : new Cut(member, client);
@@ -45,7 +45,10 @@ final class ClientCuts {
         return new PartitionShape("client cut off", cuts);
     }
 
-    /** Adds the clients to a partition of the members. A client reaches all members, or those that one member reaches. */
+    /**
+     * Extends a partition of the members to the clients. Each client either still reaches all members, or is cut off in
+     * the same way as one randomly chosen member.
+     */
     PartitionShape joining(PartitionShape shape, SeededRandom source) {
         List<Cut> cuts = new ArrayList<>(shape.cuts());
         for (SimulatedHost client : clients) {
@@ -63,7 +66,7 @@ final class ClientCuts {
         return new PartitionShape(shape.name(), cuts);
     }
 
-    /** Returns the member of a client; any member while it has none. */
+    /** Returns the member to which a client is connected, or a random member if it isn't connected. */
     private NodeId memberOf(NodeId client, SeededRandom source) {
         List<NodeId> connected = connections.peersOf(client);
         return connected.isEmpty() ? members.get(source.nextInt(members.size())).id() : connected.get(0);

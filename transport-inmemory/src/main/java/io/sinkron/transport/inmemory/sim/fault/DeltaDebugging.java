@@ -7,18 +7,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Leaves out the events that a failure doesn't need (Zeller and Hildebrandt, "Simplifying and Isolating
- * Failure-Inducing Input", IEEE TSE 2002).
+ * Shrinks a failing run by removing the events that the failure doesn't depend on (Zeller and Hildebrandt, "Simplifying
+ * and Isolating Failure-Inducing Input", IEEE TSE 2002).
  */
 @NullMarked
 public final class DeltaDebugging {
     private DeltaDebugging() {}
 
     /**
-     * Tries without halves, then without quarters, and at last without single events, for as long as anything goes.
+     * Tries removing each half of the events, then each quarter, and so on down to single events. Repeats that until no
+     * further event can be removed.
      *
      * @param best returns the events of the smallest failing run so far
-     * @param stillFails tries fewer events; if it returns true, {@code best} has no more than those from then on
+     * @param stillFails runs with the given events; if it returns true, {@code best} must return at most those from
+     *     then on
      */
     public static <T> void minimize(Supplier<List<T>> best, Predicate<List<T>> stillFails) {
         boolean isSmaller = true;

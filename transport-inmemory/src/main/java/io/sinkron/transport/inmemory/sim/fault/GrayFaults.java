@@ -7,7 +7,10 @@ import io.sinkron.transport.inmemory.sim.world.World;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
-/** Faults under which a member limps but stays alive. Each method begins one, and returns the step that ends it. */
+/**
+ * Gray failures, in which a member stays alive but is slow or unreliable. A method that returns a {@code Runnable}
+ * starts a fault, and running the result ends it.
+ */
 @NullMarked
 final class GrayFaults {
     private static final long MILLI = 1_000_000;
@@ -18,7 +21,10 @@ final class GrayFaults {
         this.world = world;
     }
 
-    /** The round trips range from harmless ones to those that outlast a lease and an election timeout. */
+    /**
+     * Delays a member's messages, by anything from a harmless time to a round trip that outlasts a lease and an
+     * election timeout.
+     */
     Runnable slowMember(NodeId member, SeededRandom source) {
         mark("slow member");
         world.network().slow(member, source.nextLong(100, 700) * MILLI);
@@ -49,7 +55,7 @@ final class GrayFaults {
         return () -> members.forEach(member -> member.disk().slowSyncs(0));
     }
 
-    /** Gives a member one of the faults that concern it alone, until everything is repaired. */
+    /** Gives a member a slow disk, a lossy link or a slow link, which lasts until all faults are repaired. */
     void limp(SimulatedNode member, SeededRandom source) {
         mark("left outside: limping");
         switch (source.nextInt(4)) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.NullMarked;
 /**
  * The shape of a partition: which nodes can't reach each other.
  *
- * @param name the name of the situation
+ * @param name a description of the shape, such as "ring"
  * @param cuts the directions that are cut
  */
 @NullMarked
@@ -21,7 +21,7 @@ record PartitionShape(String name, List<Cut> cuts) {
         cuts = List.copyOf(cuts);
     }
 
-    /** Draws a shape over the nodes in random order. */
+    /** Chooses a random shape for the given nodes, which the caller has shuffled. */
     static PartitionShape draw(List<NodeId> shuffled, boolean oneNodeOnly, SeededRandom source) {
         List<Cut> cuts = new ArrayList<>();
         int size = shuffled.size();
@@ -58,7 +58,7 @@ record PartitionShape(String name, List<Cut> cuts) {
         return new PartitionShape(name, cuts);
     }
 
-    /** Each node reaches only its two neighbours. */
+    /** Cuts the links so that each node reaches only its two neighbours. */
     private static void ring(List<Cut> cuts, List<NodeId> ids) {
         for (int i = 0; i < ids.size(); i++) {
             for (int j = i + 2; j < ids.size(); j++) {

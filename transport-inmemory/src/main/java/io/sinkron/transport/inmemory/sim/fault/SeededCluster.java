@@ -25,12 +25,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Drives the cluster of one seed: builds its world, starts its processes and its faults, and lets time pass. The
- * simulations of applications and those of Sinkron itself differ only in their work and their checks. Used once.
+ * Runs one simulated cluster from a random seed: builds its {@link World}, starts its processes and its faults, and
+ * advances simulated time. The simulations of applications and those of Sinkron itself both use this class, and add
+ * their own workload and checks. An instance serves one run.
  */
 @NullMarked
 public final class SeededCluster {
-    /** The processes start within this time, and a condition is checked so often. */
+    /**
+     * The period within which all processes start, and the interval at which {@link #runUntil} checks its condition.
+     */
     public static final long STEP_NANOS = 100_000_000;
 
     private final SeededRandom seed;
@@ -40,14 +43,15 @@ public final class SeededCluster {
     private final World world;
     private final FaultInjector faults;
 
-    /** What observers of a run can be made from. The list of members is a live view. */
+    /** The parts of a run that its observers are built from. The list of members is a live view. */
     public record Parts(Scheduler scheduler, Recorder recorder, List<SimulatedNode> members) {}
 
     /**
      * Builds a world without processes.
      *
      * @param seed decides the faults and the starts
-     * @param delays decides all delays; a search for a shorter run varies it alone
+     * @param delays decides all delays; it is separate so that a search for a shorter failing run can vary the delays
+     *     alone
      * @param throughCodec whether messages are encoded and decoded on their way
      * @param trace gets a line for each event
      */
@@ -97,7 +101,7 @@ public final class SeededCluster {
         return client;
     }
 
-    /** Starts all processes soon, each at a time of its own. */
+    /** Schedules each process to start at a random time within {@link #STEP_NANOS}. */
     public void start() {
         SeededRandom starts = seed.split("starts");
         hosts().forEach(host -> world.scheduler().after(starts.nextLong(STEP_NANOS), host::start));
@@ -125,7 +129,7 @@ public final class SeededCluster {
         return world;
     }
 
-    /** Returns what begins and ends the faults. */
+    /** Returns the injector that starts and ends the faults. */
     public FaultInjector faults() {
         return faults;
     }

@@ -7,8 +7,9 @@ import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The rate and the distance of each machine's link to the network. They are no faults, so healing leaves them. Between
- * two machines the lower rate counts, in each direction, and both distances. Not thread-safe.
+ * The bandwidth and latency of each simulated machine's link to the network. These are not faults, so healing the
+ * network doesn't reset them. A message between two machines travels at the lower of their rates, and is delayed by the
+ * sum of their latencies. Not thread-safe.
  */
 @NullMarked
 public final class AccessLinks {
@@ -19,7 +20,7 @@ public final class AccessLinks {
 
     AccessLinks() {}
 
-    /** Gives a machine's link a rate in Mbit/s. Without one, any size arrives at once. */
+    /** Limits a machine's link to a rate in Mbit/s. Without a limit, sending takes no time, whatever the size. */
     public void rate(NodeId node, int megabitsPerSecond) {
         megabits.put(node, megabitsPerSecond);
     }
@@ -29,7 +30,7 @@ public final class AccessLinks {
         distances.put(node, oneWay.toNanos());
     }
 
-    /** Returns for how long so many bytes occupy the link between two machines. */
+    /** Returns how long it takes to send this many bytes from one machine to another, at the slower link's rate. */
     long sendingNanos(NodeId from, NodeId to, long bytes) {
         int rate =
                 Math.min(megabits.getOrDefault(from, Integer.MAX_VALUE), megabits.getOrDefault(to, Integer.MAX_VALUE));

@@ -11,9 +11,10 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The delays of one host that aim at a kind of message: it arrives very late, or the process pauses right after it has
- * sent one. Delays that are spread evenly almost never separate two steps of one operation by seconds. The kind is drawn
- * evenly from those that the host has seen, so rare kinds are hit as often as heartbeats. Not thread-safe.
+ * Delays that target one kind of message at one host: either that kind arrives very late, or the process pauses right
+ * after it has sent such a message. They are needed because evenly spread delays almost never separate two steps of one
+ * operation by seconds. The kind is chosen uniformly among those that the host has seen, so rare kinds are hit as often
+ * as heartbeats. Not thread-safe.
  */
 @NullMarked
 final class Delays {
@@ -21,7 +22,7 @@ final class Delays {
     private final Set<Class<?>> effectKinds = new LinkedHashSet<>();
     private final List<Runnable> held = new ArrayList<>();
 
-    /** Connections keep their order, so all that follows a late message waits behind it. */
+    /** The connections with a held message. A connection keeps its order, so its later messages are held too. */
     private final Set<Long> blocked = new HashSet<>();
 
     private @Nullable Class<?> late;
@@ -45,7 +46,7 @@ final class Delays {
         return kinds.isEmpty() ? null : List.copyOf(kinds).get(random.nextInt(kinds.size()));
     }
 
-    /** Keeps an input that must be late, and returns whether it did. {@code arrival} runs when it is released. */
+    /** Holds an input back if it must be delayed, and returns whether it did. {@code arrival} runs on its release. */
     boolean holds(Input input, Runnable arrival) {
         Class<?> kind = kindOf(input);
         inputKinds.add(kind);

@@ -10,22 +10,25 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The messages that wait for a link with a rate, in one direction between two members. As with TCP, each lane is a
- * connection with a bounded buffer, and the lanes that have something to send get equal shares. All but the control
- * lane have a {@link RepeatFilter}. Not thread-safe.
+ * The messages that wait to be sent over a rate-limited link, in one direction between two members. Each {@link Lane}
+ * (a class of traffic) is modelled as a TCP connection with a bounded buffer, and the lanes that have something to send
+ * share the link equally. All lanes but the control lane use a {@link RepeatFilter}. Not thread-safe.
  */
 @NullMarked
 final class LaneQueues {
     private static final long MAX_BYTES = 64 << 20;
 
-    /** The longest turn of a lane: a packet at 1 Mbit/s. */
+    /** The longest time that one lane sends before another may: the duration of one packet at 1 Mbit/s. */
     private static final long TURN_NANOS = 12_000_000;
 
     private final Scheduler scheduler;
     private final Map<Lane, Queue> lanes = new EnumMap<>(Lane.class);
     private boolean isSending;
 
-    /** The {@link Queue#servedNanos} of the lane that had the last turn. */
+    /**
+     * The {@link Queue#servedNanos} of the lane that sent last. A lane that was idle resumes from this value, so that
+     * it can't save up sending time.
+     */
     private long servedNanos;
 
     private record Waiting(int bytes, long nanos, Runnable sent) {}
@@ -36,7 +39,7 @@ final class LaneQueues {
         long bytes;
         long servedNanos;
 
-        /** For how long the first message has been sent. */
+        /** How much sending time the first message has had so far. */
         long doneNanos;
     }
 
@@ -44,7 +47,7 @@ final class LaneQueues {
         this.scheduler = scheduler;
     }
 
-    /** Returns what is left of a message that may repeat one under way. */
+    /** Returns a message without the parts that are already in transit; empty if nothing remains. */
     Optional<Message> withoutRepeats(Message message) {
         Queue queue = lanes.get(message.lane());
         return queue == null ? Optional.of(message) : queue.repeats.withoutRepeats(message, scheduler.nowNanos());
@@ -53,8 +56,8 @@ final class LaneQueues {
     /**
      * Queues a message; returns false if its lane is full.
      *
-     * @param nanos for how long it occupies the link
-     * @param roundTripNanos how long it takes from then on to learn that it has arrived
+     * @param nanos how long the message occupies the link
+     * @param roundTripNanos how long after sending the sender can learn that the message has arrived
      * @param sent runs when its last byte has left
      */
     boolean add(Message message, int bytes, long nanos, long roundTripNanos, Runnable sent) {

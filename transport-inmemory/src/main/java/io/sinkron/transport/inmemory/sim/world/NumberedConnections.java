@@ -17,7 +17,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 
-/** The connections of one start of a member or client, by the numbers that its state machine knows. Not thread-safe. */
+/**
+ * The connections between clients and members at one simulated process. The state machine identifies connections by
+ * number, and this class translates between those numbers and the connection objects. Each start of the process has its
+ * own instance. Not thread-safe.
+ */
 @NullMarked
 final class NumberedConnections implements Connection.Listener {
     private final Function<String, Connection> connector;
@@ -49,7 +53,7 @@ final class NumberedConnections implements Connection.Listener {
         }
     }
 
-    /** Returns the clients that this member has welcomed, in the order of their ids. */
+    /** Returns the clients whose handshake this member has accepted, in the order of their ids. */
     List<ConnectedClient> clients() {
         return served.values().stream()
                 .sorted(Comparator.comparing(ConnectedClient::id))

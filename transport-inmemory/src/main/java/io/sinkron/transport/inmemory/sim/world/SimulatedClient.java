@@ -41,12 +41,15 @@ public final class SimulatedClient extends SimulatedHost {
         this.servers = members.founders().keySet().stream().map(NodeId::value).toList();
     }
 
-    /** Returns the connections of all clients. */
+    /** Returns the simulated network's connections between all clients and members. */
     public SimulatedConnections connections() {
         return world.network().connections();
     }
 
-    /** Gives its next starts other addresses than those of the founders, such as a balancer's. */
+    /**
+     * Sets the addresses that the client uses from its next start, such as a load balancer's. The default is the
+     * founders' addresses.
+     */
     public void servers(List<String> addresses) {
         servers = addresses;
     }

@@ -22,10 +22,10 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections between clients and members, which behave as those of TCP do. Messages pass through the codec and
- * the {@link Multiplexer}, whose frames arrive in order, at the rate of the link. A lost packet delays all that follow it, and a cut link is silent until it works again. The
- * operating system closes the connections of a killed process; those of a machine without power stay silent until the
- * machine is back and gets a packet. Not thread-safe.
+ * The connections between clients and members, simulated with the behaviour of TCP. Messages pass through the codec and
+ * the {@link Multiplexer}, whose frames arrive in order, at the rate of the link. A lost packet delays all that follow
+ * it, and a cut link is silent until it works again. The operating system closes the connections of a killed process;
+ * those of a machine without power stay silent until the machine is back and gets a packet. Not thread-safe.
  */
 @NullMarked
 public final class SimulatedConnections {
@@ -48,7 +48,7 @@ public final class SimulatedConnections {
     private final Map<String, Supplier<Optional<NodeId>>> routes = new HashMap<>();
     private final List<End> ends = new ArrayList<>();
 
-    /** What connections need of the network. */
+    /** The properties of the simulated network that the connections depend on. */
     interface Links {
         /** Returns the member that listens at an address, if any. */
         Optional<NodeId> memberAt(String address);
@@ -56,14 +56,14 @@ public final class SimulatedConnections {
         /** Whether nothing passes in this direction at present. */
         boolean isBlocked(NodeId from, NodeId to);
 
-        /** Draws how long a packet takes, with its repetitions after losses. */
+        /** Returns a random travel time for a packet, including retransmissions after losses. */
         long delayNanos(NodeId from, NodeId to);
     }
 
     /** The state of a machine, as the other end of a connection notices it. */
     enum State {
         RUNNING,
-        /** The process stands still: it reads nothing and accepts nothing. */
+        /** The process is paused: it reads nothing and accepts no connections. */
         FROZEN,
         /** The process is gone. */
         KILLED,
@@ -75,7 +75,7 @@ public final class SimulatedConnections {
     interface Side {
         State state();
 
-        /** Takes what happens to the connections of its present start. */
+        /** Returns the listener for connection events in the currently running process. */
         Connection.Listener listener();
     }
 
@@ -91,9 +91,9 @@ public final class SimulatedConnections {
     }
 
     /**
-     * Makes an address that of a balancer, a name with several addresses, or a firewall.
+     * Makes an address behave like a load balancer, a DNS name with several addresses, or a firewall.
      *
-     * @param choice picks the member of each new connection; none for a connection that gets no answer at all
+     * @param choice picks the member for each new connection; empty if the connection gets no answer at all
      */
     public void route(String address, Supplier<Optional<NodeId>> choice) {
         routes.put(address, choice);
@@ -120,7 +120,7 @@ public final class SimulatedConnections {
         return end;
     }
 
-    /** A process has ended. With its machine, the packets under way are lost. */
+    /** Ends the connections of a process that has died. If its machine died too, its packets in transit are lost. */
     void ended(NodeId node, boolean withMachine) {
         for (End end : at(node)) {
             end.abort(!withMachine);
@@ -128,10 +128,10 @@ public final class SimulatedConnections {
     }
 
     /**
-     * Breaks the connections of a node, as a proxy or a firewall does. Messages under way are lost.
+     * Breaks the connections of a node, as a proxy or a firewall does. Messages in transit are lost.
      *
-     * @param isNoticedHere whether this node is told at once; the other end is told if this one isn't. The end that
-     *     isn't told learns of it when it sends
+     * @param isNoticedHere true to notify this node immediately, false to notify the other end. The end that isn't
+     *     notified finds out when it next sends
      */
     public void reset(NodeId node, boolean isNoticedHere) {
         for (End end : at(node)) {
@@ -157,7 +157,7 @@ public final class SimulatedConnections {
         return Objects.requireNonNull(sides.get(node));
     }
 
-    /** What an end does with a frame. */
+    /** A frame in transit, represented by the action that delivers it to the receiving end. */
     private interface Frame {
         void arriveAt(End end) throws MalformedMessageException;
     }
@@ -188,7 +188,7 @@ public final class SimulatedConnections {
         private @Nullable End other;
         private long bytesUnderWay;
 
-        /** When the link has sent all that was written. */
+        /** The time at which the link finishes sending everything that has been written so far. */
         private long freeNanos;
 
         private boolean isOpen;
@@ -291,7 +291,7 @@ public final class SimulatedConnections {
             return codec.versions().max();
         }
 
-        /** Ends this end, and tells its listener soon. */
+        /** Closes this end, and schedules the notification of its listener. */
         private void lose(String reason) {
             if (!isOver) {
                 end();

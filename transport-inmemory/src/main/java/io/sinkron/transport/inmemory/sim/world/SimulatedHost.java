@@ -37,10 +37,13 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One machine with the process of a member or a client. It drives the production state machine as the runtime's event
- * loop does (drain the mailbox, tick if due, take the effects, perform them in order), by a clock of its own. It can
- * crash at any event and between any two effects. It can stand still, between two turns or between any two steps of
- * one: two inputs, the tick, two effects. Not thread-safe.
+ * One simulated machine, which runs the process of a member or a client, and has its own clock. Not thread-safe.
+ *
+ * <p>It drives the production state machine as the runtime's event loop does. One <em>turn</em> of the loop drains the
+ * mailbox of inputs, passes a timer <em>tick</em> if one is due, collects the resulting <em>effects</em> (such as
+ * messages to send), and performs them in order. The host can crash at any event and between any two effects. It can
+ * pause between turns, or after any input, tick or effect within a turn. <em>True time</em> is the simulation's global
+ * time, from which the host's clock may drift.
  */
 @NullMarked
 @SuppressWarnings("NullAway.Init") // each start sets the clock and the loop's state
@@ -50,7 +53,7 @@ public abstract class SimulatedHost {
     private static final long ORIGIN_RANGE_NANOS = 1L << 60;
     private static final long NOTICE_NANOS = 50 * NANOS_PER_MILLI;
 
-    /** So soon after the node has let it go its process ends. */
+    /** The longest delay between the end of a node's shutdown and the end of its process. */
     static final long STOP_NANOS = 2 * NANOS_PER_MILLI;
 
     /** A process that has closed its node is replaced after this time. */
@@ -59,30 +62,30 @@ public abstract class SimulatedHost {
     private static final long NO_TIMER = Long.MAX_VALUE;
     private static final int NEVER = -1;
 
-    /** How long after a pause of the process the threads that read its sockets may take to hand over what has come meanwhile. */
+    /** After a pause of the process, the longest time until its socket threads deliver what has arrived meanwhile. */
     private static final long SOCKETS_NANOS = 2 * NANOS_PER_MILLI;
 
-    /** The time since boot is as exact as Linux tells it. */
+    /** The resolution with which Linux reports the time since boot. */
     private static final long BOOT_RESOLUTION_NANOS = 10 * NANOS_PER_MILLI;
 
     /** The part of a node that is paused. */
     public enum Stopped {
-        /** The thread of the node's loop: its mailbox fills. */
+        /** Only the thread of the node's event loop pauses, so its mailbox fills up. */
         LOOP,
-        /** The process: what is sent to it waits in the sockets. */
+        /** The whole process pauses, so incoming messages wait in the sockets. */
         PROCESS,
-        /** The machine, and with it the clock that doesn't count suspensions. */
+        /** The machine is suspended, which also stops the clock that doesn't count suspensions. */
         MACHINE
     }
 
     /** Makes a call from its id and the node's clock. */
     @FunctionalInterface
     public interface CallFactory {
-        /** The call. */
+        /** Creates the call. */
         Call make(long id, long nowNanos);
     }
 
-    /** Where the loop is in its turn, so that it can go on there after a pause. */
+    /** The loop's position within its turn, so that it can continue there after a pause. */
     private enum Phase {
         ASLEEP,
         TAKING_INPUTS,
@@ -91,7 +94,7 @@ public abstract class SimulatedHost {
         PERFORMING
     }
 
-    /** The kinds of events in a run's hash. */
+    /** The kinds of event that are added to the hash by which two runs are compared. */
     enum Event {
         STARTED,
         MESSAGE,
@@ -118,9 +121,9 @@ public abstract class SimulatedHost {
     private NodeQuality quality = NodeQuality.PERFECT;
     private Optional<SimulatedProcess.Application> application = Optional.empty();
     private Duration lockTimeToLive = Duration.ZERO;
-    /** The application's side of the present start; null without an application. */
+    /** The application in the currently running process; null if there is none. */
     private @Nullable SimulatedProcess process;
-    /** Steps of the application's threads that wait until the process goes on. */
+    /** Steps of the application's threads that wait for the end of a pause. */
     private final Deque<Runnable> held = new ArrayDeque<>();
 
     private boolean isUp;
@@ -162,18 +165,18 @@ public abstract class SimulatedHost {
         world.network().connections().attach(id, new Side());
     }
 
-    /** Gives its link to the network a rate in Mbit/s. */
+    /** Limits this host's network link to a rate in Mbit/s. */
     public final void rate(int megabitsPerSecond) {
         world.network().access().rate(id, megabitsPerSecond);
     }
 
-    /** Its name. */
+    /** Returns this host's name. */
     public final NodeId id() {
         return id;
     }
 
     /**
-     * Runs an application in its process from its next start on.
+     * Sets the application that this host's process runs, beginning with the next start.
      *
      * @param lockTimeToLive as in {@link io.sinkron.Sinkron.Builder#lockTimeToLive}
      */
@@ -182,37 +185,40 @@ public abstract class SimulatedHost {
         this.lockTimeToLive = lockTimeToLive;
     }
 
-    /** The application's side of its present start; empty while it is down, and without an application. */
+    /** Returns the application in the running process; empty if the host is down or has no application. */
     public Optional<SimulatedProcess> process() {
         return Optional.ofNullable(process);
     }
 
-    /** Whether it runs (paused or not). */
+    /** Returns whether the process is running, even if it is paused. */
     public boolean isUp() {
         return isUp;
     }
 
-    /** Returns whether its loop is paused. */
+    /** Returns whether the node's event loop is paused. */
     public boolean isPaused() {
         return paused;
     }
 
-    /** Whether the whole process stands still, so that no other thread reads its cache lines either. */
+    /** Returns whether the whole process is paused, so that not even other threads can read its cache. */
     public boolean isFrozen() {
         return stopped.isPresent() && stopped.get() != Stopped.LOOP;
     }
 
-    /** Until when it stood still last, in true time; {@link Long#MIN_VALUE} if never since its start. */
+    /**
+     * Returns when the latest pause ended or will end, in the simulation's global time; {@link Long#MIN_VALUE} if there
+     * has been none since the process started.
+     */
     public long pausedUntilNanos() {
         return pausedUntilNanos;
     }
 
-    /** How often it has been started. */
+    /** Returns a counter that grows with every start and every crash, and so identifies the running process. */
     public int starts() {
         return starts;
     }
 
-    /** Returns the reading of its monotonic clock. */
+    /** Returns the reading of this host's monotonic clock. */
     public long localNanos() {
         return localNanos(world.scheduler().nowNanos());
     }
@@ -226,73 +232,76 @@ public abstract class SimulatedHost {
         return clock.local(readAtNanos);
     }
 
-    /** Returns the reading of its wall clock. */
+    /** Returns the reading of this host's wall clock. */
     public long wallMillis() {
         return SimulatedNode.WALL_EPOCH_MILLIS + world.scheduler().nowNanos() / NANOS_PER_MILLI + wallOffMillis;
     }
 
-    /** Sets its wall clock so far from the right time. A member draws another error at each start. */
+    /** Sets how far this host's wall clock is from the correct time. A member picks a new error at each start. */
     public void setWallClock(long offMillis) {
         wallOffMillis = offMillis;
     }
 
-    /** Returns what is wrong at present, the worst first, as the runtime lists it. */
+    /** Returns the node's current findings, the worst first, as the production runtime would list them. */
     public List<Finding> findings() {
         return isUp
                 ? findings.ofNode(status(), isStopping, wallMillis(), presentFindings())
                 : List.of(StatusFindings.STOPPED);
     }
 
-    /** Returns the status of its last turn. It must have been started. */
+    /** Returns the node's status after its last turn. The host must have been started at least once. */
     public NodeStatus status() {
         return lastMachine().status();
     }
 
-    /** Returns the keeper of the present start's findings. */
+    /** Returns the object that collects the running process's findings. */
     final Findings reportedFindings() {
         return findings;
     }
 
-    /** How its process behaves from now on; the clock's rate from the next start. */
+    /**
+     * Sets the process's timing and fault behaviour. It applies at once, except that the clock's rate changes only at
+     * the next start.
+     */
     public void quality(NodeQuality newQuality) {
         quality = newQuality;
         mostRatePpm = Math.max(mostRatePpm, newQuality.maxRatePpm());
     }
 
-    /** Returns how fast its clock may be at any start of this run so far, in millionths. */
+    /** Returns the largest clock drift that this host has been allowed so far in this run, in parts per million. */
     public int mostRatePpm() {
         return mostRatePpm;
     }
 
-    /** Starts it. Does nothing if it runs. */
+    /** Starts the process, unless it is already running. */
     public abstract void start();
 
-    /** Returns its state machine; after its end, the last one. */
+    /** Returns the node's state machine or, if the process has ended, its last one. */
     abstract Machine lastMachine();
 
-    /** Returns the findings that follow from its status and from its stores. */
+    /** Returns the findings that follow from the node's status and from its stores. */
     abstract List<Finding> presentFindings();
 
-    /** Returns the production services over a way to this host. */
+    /** Creates the production API on top of {@code port}, which leads to this host's node. */
     abstract Sinkron services(LocalNode port, Callbacks callbacks, Duration lockTimeToLive);
 
-    /** The process has ended. With the machine, its disk loses what wasn't forced. */
+    /** Called when the process has ended. If the machine has failed too, the disk loses all unforced writes. */
     abstract void ended(boolean withMachine);
 
-    /** Performs the effects of its turns. */
+    /** Returns the driver that performs the state machine's effects. */
     abstract ClientDriver driver();
 
-    /** The loop has decided what to do in a turn. */
+    /** Called when the loop has collected a turn's effects, before it performs them. */
     void decided() {}
 
-    /** The loop has ended a turn. */
+    /** Called when the loop has finished a turn. */
     void turned() {}
 
-    /** Begins a start: a new clock, and an empty loop. {@link #launch} follows when there is a state machine. */
+    /** Prepares a start with a new clock and an empty loop. Call {@link #launch} once the state machine exists. */
     final void boot() {
         long now = world.scheduler().nowNanos();
         int most = quality.maxRatePpm();
-        // Half of the clocks are at the limit.
+        // Draw from twice the range and clamp, so that half of the clocks have the maximum drift.
         int ppm = Math.max(-most, Math.min(most, 2 * random.nextInt(-most, most + 1)));
         clock = new NodeClock(now, random.nextLong(-ORIGIN_RANGE_NANOS, ORIGIN_RANGE_NANOS), ppm);
         suspendedNanos = 0;
@@ -343,7 +352,10 @@ public abstract class SimulatedHost {
         return phase == Phase.ASLEEP && !paused && mailbox.isEmpty();
     }
 
-    /** Ends the open calls as unknown, because another state machine has taken over. */
+    /**
+     * Called when a new state machine has replaced the old one. Ends the connections, and fails the open calls with an
+     * unknown outcome.
+     */
     final void replaced() {
         world.network().connections().ended(id, false);
         calls.crashed(world.scheduler(), random, NOTICE_NANOS);
@@ -351,9 +363,9 @@ public abstract class SimulatedHost {
     }
 
     /**
-     * Takes an input from the network. It waits in the sockets while the process stands still.
+     * Delivers an input from the network. While the process is paused, the input waits in the sockets.
      *
-     * @param entering is told when the loop takes the input
+     * @param entering runs when the loop takes the input from its mailbox
      */
     final void arrived(Input input, Runnable entering) {
         if (!isUp || delays.holds(input, () -> arrived(input, entering))) {
@@ -381,7 +393,7 @@ public abstract class SimulatedHost {
         started.start("main", () -> code.run(started));
     }
 
-    /** How many processes have run its application. */
+    /** Returns how many processes have run the application on this host. */
     int processes() {
         return processes;
     }
@@ -401,13 +413,13 @@ public abstract class SimulatedHost {
         });
     }
 
-    /** Returns how long this duration of its monotonic clock takes. */
+    /** Converts a duration on this host's monotonic clock to the simulation's true time. */
     long trueNanos(long localNanos) {
         long now = world.scheduler().nowNanos();
         return clock.trueTime(clock.local(now) + localNanos) - now;
     }
 
-    /** A store or a function has answered the node that asked it. */
+    /** Delivers the answer of a store or a function, unless the process that asked for it has ended. */
     final void answered(int start, Input input) {
         if (start == starts && isUp && !delays.holds(input, () -> answered(start, input))) {
             put((machine, now) -> {
@@ -417,7 +429,7 @@ public abstract class SimulatedHost {
         }
     }
 
-    /** Kills the process at once. With the machine, its disk loses what wasn't forced. */
+    /** Kills the process immediately. With {@code withMachine}, the disk also loses all unforced writes. */
     public void crash(boolean withMachine) {
         if (!isUp) {
             return;
@@ -440,7 +452,7 @@ public abstract class SimulatedHost {
         }
     }
 
-    /** The node ends at once, but its process goes on without it until another one takes its place. */
+    /** Ends the node immediately but lets the application's process run on, until a new process replaces it. */
     void endWithout(SimulatedProcess survivor) {
         if (process == survivor) {
             process = null;
@@ -454,16 +466,17 @@ public abstract class SimulatedHost {
         }
     }
 
-    /** Sets whether the node tells of changes of locks. */
+    /** Sets whether the node publishes events about changes of locks. */
     void publishLocks(boolean isWanted) {
         put((machine, now) -> machine.step(new Input.PublishLocks(isWanted), now));
     }
 
     /**
-     * Asks it to stop in order, as the operating system does. Its application closes the node; without one, the node is
-     * closed directly.
+     * Requests an orderly stop, as a termination signal does. The application then closes the node. If there is no
+     * application, the node is closed directly.
      *
-     * @param ended gets {@link io.sinkron.machine.cache.CacheAnswer.Flushed} when the process has ended, or that the outcome is unknown if it died before
+     * @param ended receives {@link io.sinkron.machine.cache.CacheAnswer.Flushed} when the process has ended, or an
+     *     unknown outcome if it crashed first
      */
     public void stop(long patienceNanos, Consumer<Answer> ended) {
         if (process == null) {
@@ -475,9 +488,11 @@ public abstract class SimulatedHost {
     }
 
     /**
-     * Asks it to stop in order, as the runtime does when it is closed. It hands over what it has, for this time at most, and then its process ends.
+     * Stops the node in an orderly way, as the runtime does when it is closed. The node hands its work over for at most
+     * {@code patienceNanos}, and then {@code end} runs.
      *
-     * @param ended gets {@link io.sinkron.machine.cache.CacheAnswer.Flushed} when the process has ended, or that the outcome is unknown if it died before
+     * @param ended receives {@link io.sinkron.machine.cache.CacheAnswer.Flushed} when the node has stopped, or an
+     *     unknown outcome if it crashed first
      */
     void stopNode(long patienceNanos, Runnable end, Consumer<Answer> ended) {
         isStopping = true;
@@ -502,21 +517,25 @@ public abstract class SimulatedHost {
         scheduleTurn();
     }
 
-    /** Whether it has been asked to stop, and runs still. */
+    /** Returns whether the node has been asked to stop, but is still running. */
     public boolean isStopping() {
         return isUp && isStopping;
     }
 
-    /** The process stands still for a while: no turn, no timer; the network and the disk go on. Arriving messages wait in the sockets. */
+    /**
+     * Pauses the process, including its loop and its timers. The network and the disk keep working, and arriving
+     * messages wait in the sockets.
+     */
     public void pause(long nanos) {
         pause(nanos, Stopped.PROCESS);
     }
 
     /**
-     * Stands still for a while in the middle of a turn.
+     * Schedules a pause in the middle of a turn.
      *
-     * @param steps after how many further steps: inputs, ticks, effects
-     * @param isAmongInputs whether it then still goes on to the next input, so that what comes meanwhile is taken in the same turn
+     * @param steps how many further steps (inputs, ticks and effects) run before the pause
+     * @param isAmongInputs whether to postpone the pause until the loop is taking inputs, so that messages that arrive
+     *     during the pause are handled in the same turn
      */
     public void pauseWithin(long nanos, int steps, boolean isAmongInputs, Stopped what) {
         if (isUp) {
@@ -526,14 +545,17 @@ public abstract class SimulatedHost {
         }
     }
 
-    /** The process stands still right after its next effect of one kind, if there is one within {@code withinNanos}. */
+    /**
+     * Pauses the process right after its next effect of a randomly chosen kind, if one occurs within
+     * {@code withinNanos}.
+     */
     public void pauseAfterAStep(long nanos, long withinNanos, SeededRandom source) {
         delays.pauseAfterAKind(source);
         pauseAfterEffect = () -> pauseWithin(nanos, 0, false, Stopped.PROCESS);
         after(withinNanos, delays::forgetPause);
     }
 
-    /** All messages or answers of one kind that arrive within this time wait until its end. */
+    /** Holds back all messages or answers of one randomly chosen kind, until {@code nanos} have passed. */
     public void delayAKind(long nanos, SeededRandom source) {
         if (isUp) {
             delays.delayAKind(source);
@@ -541,7 +563,7 @@ public abstract class SimulatedHost {
         }
     }
 
-    /** After each step of a turn: whether the node stands still here. */
+    /** Called after each step of a turn. Starts the scheduled pause if it is due, and returns whether it did. */
     private boolean standsStill() {
         if (stepsToPause == NEVER) {
             return false;
@@ -559,7 +581,7 @@ public abstract class SimulatedHost {
         return true;
     }
 
-    /** The process, its loop alone, or the machine stands still for a while, between two turns. */
+    /** Pauses the loop, the process or the whole machine for the given time. */
     public void pause(long nanos, Stopped what) {
         if (!isUp || paused) {
             return;
@@ -572,7 +594,7 @@ public abstract class SimulatedHost {
         after(nanos, this::goOn);
     }
 
-    /** Ends a pause and all delays, and forgets a pause that is still to come. */
+    /** Ends the current pause and all delays, and cancels any scheduled pause. */
     public void resume() {
         delays.forgetPause();
         delays.release();
@@ -615,8 +637,8 @@ public abstract class SimulatedHost {
     /**
      * Makes a call at this node.
      *
-     * @param then gets the answer, once; if the node dies first, that the outcome is unknown
-     * @return names the call for {@link #cancel}; 0 if the node is down
+     * @param then receives the answer, once; an unknown outcome if the node dies first
+     * @return the call's id, for {@link #cancel}; 0 if the node is down
      */
     public long call(CallFactory factory, Consumer<Answer> then) {
         long id = isUp ? nextCall() : 0;
@@ -629,7 +651,11 @@ public abstract class SimulatedHost {
         return calls.next();
     }
 
-    /** @param then gets also the command that was granted, if the call acquired a lock */
+    /**
+     * Makes a call with the given id.
+     *
+     * @param then receives the answer and, if the call acquired a lock, the id of the granted command
+     */
     void call(long id, Supplier<Call> factory, BiConsumer<Answer, Optional<CommandId>> then) {
         if (!isUp) {
             world.scheduler()
@@ -656,14 +682,14 @@ public abstract class SimulatedHost {
         });
     }
 
-    /** The client of a call gives it up; it is answered all the same. Does nothing if it has been. */
+    /** Cancels a call, which still gets an answer. Does nothing if the call has already been answered. */
     public void cancel(long call) {
         if (calls.isOpen(call)) {
             cancelFinally(call);
         }
     }
 
-    /** As {@link #cancel}; if the call has been answered, its caller doesn't use the result. */
+    /** As {@link #cancel}, but also for an answered call, to tell the node that the caller won't use the result. */
     void cancelFinally(long call) {
         if (isUp) {
             put((machine, now) -> {
@@ -722,7 +748,10 @@ public abstract class SimulatedHost {
         scheduleTimer();
     }
 
-    /** Takes the inputs, ticks, and takes the effects. False if the node stands still before it has them; it goes on from there. */
+    /**
+     * Runs the first part of a turn: passes the inputs and a due tick to the state machine, and collects its effects.
+     * Returns false if a pause interrupts it; the next turn then continues where it stopped.
+     */
     private boolean decide() {
         if (phase == Phase.ASLEEP) {
             phase = Phase.TAKING_INPUTS;
@@ -757,7 +786,10 @@ public abstract class SimulatedHost {
         return !standsStill();
     }
 
-    /** Time passes between the inputs: from when the last of them came, or the node went on, until now. */
+    /**
+     * Passes the mailbox's inputs to the state machine, and returns false if a pause interrupts that. Their timestamps
+     * are spread evenly between the last arrival (or the end of a pause) and now, so that time passes between them.
+     */
     private boolean takeInputs() {
         long step = (world.scheduler().nowNanos() - lastInputNanos) / (mailbox.size() + 1);
         long time = lastInputNanos;
@@ -771,7 +803,10 @@ public abstract class SimulatedHost {
         return true;
     }
 
-    /** A timer that is set rings; what is due later by then sets it anew, and what is due earlier replaces it. */
+    /**
+     * Sets the timer for the state machine's next deadline. An earlier deadline replaces a pending timer. A later one
+     * leaves it alone, and the timer sets itself again when it fires.
+     */
     private void scheduleTimer() {
         long deadline = lastMachine().deadline();
         if (timerAtNanos != NO_TIMER && deadline - timerDeadline >= 0) {
@@ -794,7 +829,10 @@ public abstract class SimulatedHost {
         });
     }
 
-    /** An exception out of the machine is a broken invariant whatever its type: nothing from outside may make it throw. */
+    /**
+     * Runs a step of the state machine, and reports any exception as a violated invariant, because no input may make
+     * the state machine throw.
+     */
     final <T> T guarded(Supplier<T> step) {
         try {
             return step.get();
@@ -810,7 +848,7 @@ public abstract class SimulatedHost {
         world.recorder().event(nameHash, kind.ordinal() + 1);
     }
 
-    /** Runs unless the process is another one by then. */
+    /** Schedules an action, which is skipped if the process has ended or restarted by then. */
     final void after(long delayNanos, Runnable action) {
         int start = starts;
         world.scheduler().after(delayNanos, () -> {
@@ -820,7 +858,7 @@ public abstract class SimulatedHost {
         });
     }
 
-    /** This node's clock as a reader of its cache lines sees it. */
+    /** Returns this node's clock, for code that reads its local cache copies. */
     public LongSupplier clock() {
         return this::localNanos;
     }
@@ -843,7 +881,7 @@ public abstract class SimulatedHost {
         }
     }
 
-    /** Performs the effects that members and clients have alike. */
+    /** Performs the effects that are common to members and clients. */
     class CommonEffects implements ClientDriver {
         @Override
         public void connection(NodeEffect.OfConnection effect) {

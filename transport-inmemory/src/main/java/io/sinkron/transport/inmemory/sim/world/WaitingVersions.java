@@ -11,8 +11,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The versions of removed and expiring keys that no horizon has reached, as Redis has them in {@code memory:waiting}.
- * They keep older values out when the table has forgotten the keys. Not thread-safe.
+ * Simulates the Redis key {@code memory:waiting}, which holds the versions of removed and expiring cache keys. These
+ * versions reject late writes of older values after the table has forgotten the keys. A version is kept until the
+ * <em>horizon</em> reaches it: the version up to which no new write can still arrive. Not thread-safe.
  */
 @NullMarked
 final class WaitingVersions {
