@@ -29,17 +29,18 @@ import java.util.Optional;
  */
 final class ArchiveWriter {
     private static final int SNAPSHOT_AFTER_BYTES = 128 << 10;
+    private static final List<String> FOUNDERS = List.of("n1", "n2", "n3");
 
     private ArchiveWriter() {}
 
     public static void main(String[] arguments) throws Exception {
         Path archives = Path.of(arguments[0]);
-        try (StoredCluster own = filled(List.of("n1", "n2", "n3"), Optional.empty())) {
+        try (StoredCluster own = filled(FOUNDERS.size(), Optional.empty())) {
             backUp(own, archives.resolve("backup.zip"));
             own.halt();
             own.pack(archives.resolve("directories.zip"));
         }
-        try (StoredCluster withRedis = filled(List.of("n1"), Optional.of(arguments[1]))) {
+        try (StoredCluster withRedis = filled(1, Optional.of(arguments[1]))) {
             withRedis.halt();
             withRedis.saveKeys(arguments[1]);
             withRedis.pack(archives.resolve("redis.zip"));
@@ -47,11 +48,19 @@ final class ArchiveWriter {
         System.exit(0);
     }
 
-    /** Starts a cluster that has the contents once in a snapshot, and once in the log after it. */
-    private static StoredCluster filled(List<String> names, Optional<String> redis) throws Exception {
+    /**
+     * Starts a cluster that has the contents once in a snapshot, and once in the log after it. Its founders have crashed
+     * together before, so it also stores an outdated value.
+     */
+    private static StoredCluster filled(int members, Optional<String> redis) throws Exception {
         StoredCluster cluster = new StoredCluster(Files.createTempDirectory("archive"));
         NodeLimits limits = NodeLimits.DEFAULT.withSnapshotAfterBytes(SNAPSHOT_AFTER_BYTES);
-        cluster.start(names, redis, builder -> NodeTuning.limits(builder, limits));
+        cluster.start(FOUNDERS, redis, builder -> NodeTuning.limits(builder, limits));
+        new Contents(cluster.nodes.get(0), "snapshot", cluster.facts).writeOutdated();
+        awaitWriteBacks();
+        cluster.halt();
+        cluster.start(FOUNDERS, redis, builder -> NodeTuning.limits(builder, limits));
+        cluster.shrinkTo(members);
         Sinkron node = cluster.nodes.get(0);
         node.cluster().set("maxHolds", 12_345);
         new Contents(node, "snapshot", cluster.facts).write();

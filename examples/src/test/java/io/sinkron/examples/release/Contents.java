@@ -101,9 +101,18 @@ final class Contents {
 
     /** Finds everything, and uses it up. */
     void check() throws Exception {
+        check(true);
+    }
+
+    /**
+     * Finds everything, and uses it up.
+     *
+     * @param isWarm false if the cluster must have discarded its loaded values since they were written
+     */
+    void check(boolean isWarm) throws Exception {
         checkLocks();
         checkQueues();
-        checkCaches();
+        checkCaches(isWarm);
         if (fact("tick") != null) {
             checkSecondLevel();
         }
@@ -269,7 +278,7 @@ final class Contents {
         pages().get("/index", key -> "loaded");
     }
 
-    private void checkCaches() {
+    private void checkCaches(boolean isWarm) {
         CacheEntry<Bytes> unnamed =
                 node.cache().getEntry(Bytes.utf8(prefix + "key")).orElseThrow();
         assertEquals(List.of(Bytes.utf8("value"), number("unnamed")), List.of(unnamed.value(), unnamed.version()));
@@ -281,7 +290,7 @@ final class Contents {
             assertEquals(Optional.empty(), stock.get(gone));
             assertTrue(stock.put(gone, 0L) > number(gone), gone);
         }
-        assertEquals("loaded", pages().get("/index", key -> "loaded again"));
+        assertEquals(isWarm ? "loaded" : "loaded again", pages().get("/index", key -> "loaded again"));
     }
 
     private void writeSecondLevel() {
@@ -434,6 +443,16 @@ final class Contents {
         assertEquals(number("failed run"), job.lastFailure().orElseThrow().tick());
         assertTrue(job.lastSuccess().orElseThrow().tick() < number("failed run"));
         assertFalse(node.locks().jobs().resume(prefix + "report").isPaused());
+    }
+
+    /** Loads a value that the caller then outdates by restarting several members together. */
+    void writeOutdated() {
+        pages().get("/outdated", key -> "outdated");
+    }
+
+    /** Checks that the cluster remembers which values it has outdated, as it does from feature level 7 on. */
+    void checkOutdated() {
+        assertEquals("loaded again", pages().get("/outdated", key -> "loaded again"));
     }
 
     private CoherentCache<String, String> bounded() {

@@ -54,7 +54,7 @@ class ReleasedDataTest {
     private void checkDirectories(Release release) throws Exception {
         try (StoredCluster cluster = StoredCluster.unpack(release, "directories.zip", folder)) {
             cluster.start(List.of("n1", "n2", "n3"), Optional.empty(), UnaryOperator.identity());
-            check(release, cluster, "snapshot", "log");
+            check(release, cluster, "snapshot", "log", release.level() < FeatureLevel.V7);
             if (release == Release.V0_1_0) {
                 // Its leader committed a header name that is cut inside a character, which stopped all its nodes.
                 var unreadable = cluster.nodes.get(1).queue(cluster.facts.getProperty("unreadable"), Codec.utf8());
@@ -73,7 +73,7 @@ class ReleasedDataTest {
             String[] restore = {"cluster", "restore", folder.resolve("backup").toString()};
             assertEquals(0, Cli.run(restore, Map.of(), System.out, System.err));
             cluster.start(List.of("backup"), Optional.empty(), UnaryOperator.identity());
-            check(release, cluster, "log", "snapshot");
+            check(release, cluster, "log", "snapshot", release.level() < FeatureLevel.V7);
         }
     }
 
@@ -85,18 +85,28 @@ class ReleasedDataTest {
                 StoredCluster cluster = StoredCluster.unpack(release, "redis.zip", folder)) {
             cluster.restoreKeys(redis.uri());
             cluster.start(List.of("n1"), Optional.of(redis.uri()), UnaryOperator.identity());
-            check(release, cluster, "snapshot", "log");
+            check(release, cluster, "snapshot", "log", true);
         }
     }
 
-    private static void check(Release release, StoredCluster cluster, String atOldLevel, String atNewLevel)
+    /**
+     * Checks both halves of the contents.
+     *
+     * @param isWarm whether loaded values have survived. From feature level 7 on, they survive neither a restore nor a
+     *     crash of several members.
+     */
+    private static void check(
+            Release release, StoredCluster cluster, String atOldLevel, String atNewLevel, boolean isWarm)
             throws Exception {
         Sinkron node = cluster.nodes.get(cluster.nodes.size() - 1);
         Contents.await(() -> node.cluster().members().stream().allMatch(member -> member.live()));
         assertEquals(12_345, node.cluster().settings().get(Setting.MAX_HOLDS));
-        new Contents(node, atOldLevel, cluster.facts).check();
+        if (release.level() >= FeatureLevel.V7) {
+            new Contents(node, "snapshot", cluster.facts).checkOutdated();
+        }
+        new Contents(node, atOldLevel, cluster.facts).check(isWarm);
         assertEquals(release.level(), node.cluster().status().level());
         assertEquals(FeatureLevel.HIGHEST, node.cluster().upgrade());
-        new Contents(node, atNewLevel, cluster.facts).check();
+        new Contents(node, atNewLevel, cluster.facts).check(isWarm);
     }
 }

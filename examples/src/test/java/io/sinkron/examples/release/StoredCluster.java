@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** A folder with the data directories of a cluster, the keys of its Redis, and facts about both; and its running nodes. */
 final class StoredCluster implements AutoCloseable {
@@ -78,6 +79,23 @@ final class StoredCluster implements AutoCloseable {
             nodes.add(options.apply(builder).start());
         }
         nodes.forEach(node -> node.awaitReady(Duration.ofSeconds(60)));
+    }
+
+    /** Removes the last members from the cluster one by one, and deletes their directories. */
+    void shrinkTo(int members) throws IOException {
+        while (nodes.size() > members) {
+            String name;
+            try (Sinkron last = nodes.remove(nodes.size() - 1)) {
+                name = last.cluster().status().self().value();
+                nodes.get(0).cluster().remove(name);
+            }
+            try (Stream<Path> files = Files.list(folder.resolve(name))) {
+                for (Path file : files.toList()) {
+                    Files.delete(file);
+                }
+            }
+            Files.delete(folder.resolve(name));
+        }
     }
 
     /** Saves every key of a Redis with its remaining time to live. */
