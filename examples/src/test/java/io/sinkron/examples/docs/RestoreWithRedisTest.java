@@ -1,0 +1,193 @@
+package io.sinkron.examples.docs;
+
+import static io.sinkron.examples.testkit.Eventually.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.sinkron.CallOptions;
+import io.sinkron.Codec;
+import io.sinkron.FreePorts;
+import io.sinkron.Manual;
+import io.sinkron.Sinkron;
+import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.Durability;
+import io.sinkron.cache.PutOptions;
+import io.sinkron.examples.testkit.LocalRedis;
+import io.sinkron.examples.testkit.Program;
+import io.sinkron.queue.Delivery;
+import io.sinkron.queue.MessageQueue;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the commands of "Back up and restore" in backup.md, in the page's order, for a cluster that keeps its messages
+ * and cache values in a real Redis. The cluster has one member, and the page's paths and addresses are replaced by the
+ * test's own.
+ */
+@Tag("slow")
+@Timeout(300)
+class RestoreWithRedisTest {
+    private static final String PAGE = "docs/backup.md";
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    @TempDir
+    private Path folder;
+
+    private final List<Program> programs = new ArrayList<>();
+    private final Map<String, String> environment = new HashMap<>();
+    private LocalRedis redis;
+    private String address;
+    private String http;
+
+    @BeforeEach
+    void startRedis() throws IOException {
+        redis = LocalRedis.start();
+        Files.createDirectories(folder.resolve("backup"));
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        for (Program program : programs) {
+            program.kill();
+        }
+        if (redis != null) {
+            redis.close();
+        }
+    }
+
+    @Test
+    void theRestoredClusterServesTheMessagesAndValuesInRedis() throws Exception {
+        chooseAddresses();
+        Program old = start("server", "--id", "n1", "--peers", "n1=" + address, "--data-dir", folder + "/old");
+        awaitReady(old);
+        try (Sinkron client = connect()) {
+            payments(client).send("before the backup");
+            save(cache(client, "stock"), "pears", "7", PutOptions.DEFAULT);
+            save(cache(client, "settings"), "put", "kept", PutOptions.DEFAULT);
+            save(cache(client, "settings"), "loaded", "outdated", PutOptions.DEFAULT.asLoaded());
+            follow("### Take a backup", "### Restore a backup");
+            payments(client).send("after the backup");
+        }
+        old.kill();
+
+        chooseAddresses();
+        follow("### Restore a backup", "## After a restore");
+
+        try (Sinkron client = connect()) {
+            follow("### You restored the cluster", "### You restored a database");
+            List<String> received = new ArrayList<>();
+            await("both messages have arrived", () -> {
+                for (Delivery<String> delivery : payments(client).receive(10, Duration.ofSeconds(1))) {
+                    received.add(delivery.value());
+                    delivery.ack();
+                }
+                return received.size() >= 2;
+            });
+            assertEquals(List.of("before the backup", "after the backup"), received);
+            assertEquals(Optional.empty(), cache(client, "stock").get("pears"));
+            assertEquals(Optional.of("kept"), cache(client, "settings").get("put"));
+            assertEquals(Optional.empty(), cache(client, "settings").get("loaded"));
+        }
+    }
+
+    private void chooseAddresses() throws IOException {
+        address = "127.0.0.1:" + FreePorts.next();
+        http = "127.0.0.1:" + FreePorts.next();
+    }
+
+    /** Runs the page's commands between two headings. The outbox and the jobs are left to {@link RestoreGuideTest}. */
+    private void follow(String heading, String nextHeading) throws Exception {
+        List<String> commands = Manual.file(PAGE)
+                .lines()
+                .dropWhile(line -> !line.equals(heading))
+                .takeWhile(line -> !line.equals(nextHeading))
+                .map(String::strip)
+                .filter(line -> line.matches("(sinkron (?!job )|redis-cli |cp |export ).*"))
+                .toList();
+        assertFalse(commands.isEmpty(), () -> "no commands under " + heading);
+        for (String command : commands) {
+            boolean needsUrl = command.matches("sinkron (?!server |cluster restore ).*");
+            run((command.replaceAll(" --url \\S+", "") + (needsUrl ? " --url http://" + http : ""))
+                    .replaceAll("SINKRON_PEERS=\\S+", "SINKRON_PEERS=n1=" + address)
+                    .replace(" /backup/", " " + folder + "/backup/")
+                    .replace(" /var/lib/sinkron/", " " + folder + "/"));
+        }
+    }
+
+    private void run(String command) throws Exception {
+        String[] words = command.split(" +", -1);
+        String[] arguments = Arrays.copyOfRange(words, 1, words.length);
+        switch (words[0]) {
+            case "export" -> {
+                for (String assignment : arguments) {
+                    String[] parts = assignment.split("=", 2);
+                    environment.put(parts[0], parts[1]);
+                }
+            }
+            case "redis-cli" -> redis.command(String.join(" ", arguments));
+            case "cp" -> assertSucceeds(Program.startCommand(List.of(words), Map.of()));
+            default -> {
+                Program program = start(arguments);
+                if (arguments[0].equals("server")) {
+                    awaitReady(program);
+                } else {
+                    assertSucceeds(program);
+                }
+            }
+        }
+    }
+
+    private Program start(String... arguments) throws IOException {
+        Map<String, String> variables = new HashMap<>(environment);
+        variables.putAll(Map.of("SINKRON_REDIS", redis.uri(), "SINKRON_HTTP", http));
+        Program program = Program.start(variables, arguments);
+        programs.add(program);
+        return program;
+    }
+
+    private static void awaitReady(Program server) throws InterruptedException {
+        server.awaitLine(line -> line.startsWith("ready "), PATIENCE);
+    }
+
+    private static void assertSucceeds(Program program) throws InterruptedException {
+        assertEquals(0, program.await(PATIENCE), () -> program.err().toString());
+    }
+
+    private Sinkron connect() throws IOException {
+        Sinkron client = Sinkron.client().servers(List.of(address)).start();
+        try {
+            client.awaitReady(PATIENCE);
+            return client;
+        } catch (RuntimeException e) {
+            client.close();
+            throw e;
+        }
+    }
+
+    private static void save(CoherentCache<String, String> cache, String key, String value, PutOptions how) {
+        cache.putAsync(key, value, how.durable(Durability.WRITE_THROUGH), CallOptions.DEFAULT.within(PATIENCE))
+                .join();
+    }
+
+    private static MessageQueue<String> payments(Sinkron client) {
+        return client.queue("payments", Codec.utf8());
+    }
+
+    private static CoherentCache<String, String> cache(Sinkron client, String name) {
+        return client.cache(name, Codec.utf8(), Codec.utf8());
+    }
+}
