@@ -277,14 +277,20 @@ final class RaftState {
     /**
      * Gives a disk that isn't a member's a new identity. That is safe, because none of its votes or acknowledgements
      * ever counted.
+     *
+     * <p>The new disk of a node that has joined may not have received the entry that names the node yet. It needs the
+     * new identity all the same: its start is not refused again, and the leader ignores an identity below the lost
+     * disk's. A log that doesn't name the node leaves only two disks as they are, because their votes may count: a
+     * founder's, and that of a member whose removal is not known to be committed.
      */
     void renumbered(long number) {
         boolean isMembers =
                 configuration().lists(server()) || committedConfiguration().lists(server());
+        boolean isJoining = identity > Server.FOUNDER && !isNeeded();
         if (isBlank) {
             start = number;
             identity = number;
-        } else if (!isMembers && configuration().contains(self)) {
+        } else if (!isMembers && (isJoining || configuration().contains(self))) {
             identity = number;
             writeHardState();
         } else if (identity > Server.FOUNDER) {

@@ -1,6 +1,7 @@
 package io.sinkron.machine.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
@@ -21,6 +22,8 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Restarts Raft on real files, with a store that skips start numbers as it does in production. */
 class DiskIdentityTest {
@@ -40,7 +43,10 @@ class DiskIdentityTest {
     }
 
     private static Configuration listing(long identity) {
-        List<Server> voters = List.of(new Server(N1, identity), Server.founder(N2));
+        return of(List.of(new Server(N1, identity), Server.founder(N2)));
+    }
+
+    private static Configuration of(List<Server> voters) {
         return new Configuration(
                 voters,
                 List.of(),
@@ -127,6 +133,56 @@ class DiskIdentityTest {
             store.outnumber(LOST_DISK);
         }
         assertEquals(new Server(N1, founder), restart(FOUNDERS).server());
+    }
+
+    /** The log of a node that has joined names it only in a later entry, which this disk hasn't received yet. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aJoinedNodesNewDiskIsRenumberedBeforeItsLogNamesTheNode(boolean hasEntry) throws IOException {
+        (hasEntry ? firstStart(new LogEntry(1, 1, 0, LogEntry.Kind.NOOP, Bytes.EMPTY)) : firstStart()).close();
+        long number = renumber(Configuration.EMPTY);
+        assertTrue(number > LOST_DISK);
+        assertEquals(new Server(N1, number), restart(Configuration.EMPTY).server());
+    }
+
+    @Test
+    void aFoundersDiskKeepsItsIdentityWhenItIsStartedAsAJoiningNode() throws IOException {
+        long founder = Server.founderIdentity(N1, FIRST_START);
+        try (LogStore store = store()) {
+            store.recover();
+            store.append(new LogBatch(hardState(founder), 0, List.of()));
+            store.sync();
+        }
+        renumber(Configuration.EMPTY);
+        assertEquals(new Server(N1, founder), restart(FOUNDERS).server());
+    }
+
+    /** No other node can be elected without this vote if the removal has reached no other log. */
+    @Test
+    void aVoterKeepsItsIdentityWhileItsRemovalIsNotKnownToBeCommitted() throws IOException {
+        firstStart(membership(1, listing(FIRST_START)), membership(2, of(List.of(Server.founder(N2)))))
+                .close();
+        renumber(Configuration.EMPTY);
+        assertEquals(new Server(N1, FIRST_START), restart(Configuration.EMPTY).server());
+    }
+
+    private static LogEntry membership(long index, Configuration members) {
+        return new LogEntry(index, 1, 0, LogEntry.Kind.CONFIG, ConfigurationFormat.encode(members));
+    }
+
+    /** Restarts the node, gives it a number above the lost disk's, and stores what Raft writes. Returns the number. */
+    private long renumber(Configuration group) throws IOException {
+        try (LogStore store = store()) {
+            Raft raft = new Raft(RaftOptions.DEFAULT, N1, group, store.recover(), new Random(1), 0);
+            long number = store.outnumber(LOST_DISK);
+            raft.renumbered(number, 0);
+            Optional<RaftEffects.Write> write = raft.effects().write();
+            if (write.isPresent()) {
+                store.append(write.get().batch());
+                store.sync();
+            }
+            return number;
+        }
     }
 
     @Test
