@@ -61,7 +61,8 @@ public interface ClusterService {
     /**
      * Returns how many more members may fail, whichever they are, before the cluster stops serving. Voters that are
      * down, or catch up on a new disk, have failed already; learners don't count. During a change of the voters the
-     * smaller number of the old and the new ones counts. A dead voter is noticed after about one lease.
+     * smaller number of the old and the new ones counts. A dead voter is noticed after about one lease. A voter that
+     * reports {@code vote-missing} doesn't count itself, but the other nodes still count it.
      *
      * <pre>{@code
      * if (node.cluster().tolerableFailures() > 0) {

@@ -32,6 +32,8 @@ import java.util.Set;
  * @param silent the other members from which it has heard nothing for some seconds. Empty at a client, and below feature
  *     level 4 while a leader is known
  * @param hanging the members whose disks hang. Empty at a client; below feature level 4 a member knows only its own
+ * @param isVoteMissing whether the node is a voter whose present disk has no vote, as it is until a new disk has caught
+ *     up. Always false at a client
  */
 public record NodeStatus(
         NodeId self,
@@ -55,7 +57,83 @@ public record NodeStatus(
         long clockNanos,
         Map<NodeId, Integer> clients,
         Set<NodeId> silent,
-        Set<NodeId> hanging) {
+        Set<NodeId> hanging,
+        boolean isVoteMissing) {
+    /**
+     * Creates the status of a node whose vote isn't missing.
+     *
+     * @param self the node
+     * @param incarnation this start of it
+     * @param role its Raft role
+     * @param leader the leader, as far as the node knows
+     * @param term its Raft term
+     * @param commitIndex the highest log index that it knows to be committed
+     * @param appliedIndex the highest log index that it has applied
+     * @param view the current view, prepared or active
+     * @param active the last active view, by whose ring requests are routed
+     * @param group the members of the Raft group, as committed
+     * @param memberState whether it belongs to it itself
+     * @param settings the cluster's settings, as of the last entry that it has applied
+     * @param level the cluster's feature level, as of the last entry that it has applied
+     * @param state how full the replicated state is, as of the last entry that it has applied
+     * @param heard the other nodes that it has heard of since its start
+     * @param disagreeing the nodes that were started with other founders than this one, while a cluster is to be founded
+     * @param leaseEndNanos until when its lease is valid, on its monotonic clock
+     * @param clusterTimeMillis its estimate of the cluster time when the status was made
+     * @param clockNanos its monotonic clock when the status was made
+     * @param clients how many clients each member serves
+     * @param silent the other members from which it has heard nothing for some seconds
+     * @param hanging the members whose disks hang
+     */
+    public NodeStatus(
+            NodeId self,
+            long incarnation,
+            Role role,
+            Optional<NodeId> leader,
+            long term,
+            long commitIndex,
+            long appliedIndex,
+            View view,
+            View active,
+            Configuration group,
+            MemberState memberState,
+            Settings settings,
+            int level,
+            StateUse state,
+            Set<NodeId> heard,
+            Set<NodeId> disagreeing,
+            long leaseEndNanos,
+            long clusterTimeMillis,
+            long clockNanos,
+            Map<NodeId, Integer> clients,
+            Set<NodeId> silent,
+            Set<NodeId> hanging) {
+        this(
+                self,
+                incarnation,
+                role,
+                leader,
+                term,
+                commitIndex,
+                appliedIndex,
+                view,
+                active,
+                group,
+                memberState,
+                settings,
+                level,
+                state,
+                heard,
+                disagreeing,
+                leaseEndNanos,
+                clusterTimeMillis,
+                clockNanos,
+                clients,
+                silent,
+                hanging,
+                false);
+    }
+
     /**
      * Creates the status of a node that misses no member.
      *
@@ -206,7 +284,8 @@ public record NodeStatus(
         boolean hasNoMember = memberState == MemberState.CLIENT && heard.isEmpty();
         return leader.isEmpty() || hasNoMember
                 ? 0
-                : group.tolerableFailures(id -> view.member(id).isPresent() && !hanging.contains(id));
+                : group.tolerableFailures(id ->
+                        view.member(id).isPresent() && !hanging.contains(id) && !(isVoteMissing && id.equals(self)));
     }
 
     /**

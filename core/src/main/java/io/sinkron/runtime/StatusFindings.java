@@ -150,6 +150,7 @@ public final class StatusFindings {
             List<NodeId> live = voters.stream()
                     .filter(voter -> status.view().member(voter).isPresent()
                             && !status.hanging().contains(voter))
+                    .filter(voter -> !(status.isVoteMissing() && voter.equals(status.self())))
                     .toList();
             findings.add(
                     FindingCode.NO_FAILURE_TOLERATED.finding("the cluster stops if another voter fails: the voters are "

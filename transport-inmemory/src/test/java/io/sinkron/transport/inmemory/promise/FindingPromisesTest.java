@@ -11,6 +11,7 @@ import io.sinkron.NodeId;
 import io.sinkron.ServiceKind;
 import io.sinkron.cluster.ClusterMember;
 import io.sinkron.cluster.ClusterService;
+import io.sinkron.cluster.Server;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.node.NodeOptions;
 import io.sinkron.queue.MessageQueue;
@@ -121,6 +122,66 @@ class FindingPromisesTest {
         three.run(0, () -> cluster(0).addVoter("n3", ""));
         awaitExactly(2);
         awaitExactly(0);
+    }
+
+    /** Each new disk starts below the identity of the lost one, whose last start the restarted peers have forgotten. */
+    @Test
+    void aJoinedVoterGetsItsVoteBackAfterEachLostDisk() {
+        three = SimulatedNodes.starting(options ->
+                options.self().value().equals("n3") ? withFounders(options) : withFounders(options, "n1", "n2"));
+        awaitExactly(0, FindingCode.NO_FAILURE_TOLERATED);
+        three.run(0, () -> cluster(0).addVoter("n3", ""));
+        awaitExactly(2);
+        SimulatedNode joined = three.machine(2);
+        for (int disk = 0; disk < 2; disk++) {
+            List<Server> before = cluster(0).status().group().voters();
+            three.machines().forEach(member -> member.crash(true));
+            joined.disk().wipeWithClockBehind();
+            three.machine(0).start();
+            three.machine(1).start();
+            three.pass(Duration.ofSeconds(5));
+            joined.start();
+            three.until(() -> cluster(0).tolerableFailures() == 1
+                    && !cluster(0).status().group().voters().equals(before));
+            awaitExactly(2);
+        }
+        three.machine(1).crash(true);
+        three.pass(Duration.ofSeconds(6));
+        three.run(0, () -> three.node(0).locks().lock("l", LONG).close());
+    }
+
+    @Test
+    void aVoterThatReturnsToAReplacedDiskSaysThatItHasNoVote() {
+        start();
+        SimulatedNode node = three.machine(2);
+        List<Server> founders = cluster(0).status().group().voters();
+        node.crash(true);
+        node.disk().wipe();
+        node.start();
+        three.until(() -> cluster(0).tolerableFailures() == 1
+                && !cluster(0).status().group().voters().equals(founders));
+
+        three.run(0, () -> cluster(0).transferLeadership("n1"));
+        three.pass(Duration.ofSeconds(2));
+        node.crash(true);
+        node.disk().undoWipe();
+        node.start();
+        three.pass(Duration.ofSeconds(10));
+        // A leader that has heard the later disk sends nothing to the earlier one, but the next leader does.
+        awaitMessage(2, FindingCode.NO_LEASE);
+        three.run(0, () -> cluster(0).transferLeadership("n2"));
+        assertEquals("member n3 is a voter, but its disk has no vote", awaitMessage(2, FindingCode.VOTE_MISSING));
+        assertTrue(cluster(2).isReady());
+        assertEquals(0, cluster(2).tolerableFailures());
+        assertEquals(
+                "the cluster stops if another voter fails: the voters are [n1, n2, n3], and [n1, n2] are live",
+                awaitMessage(2, FindingCode.NO_FAILURE_TOLERATED));
+
+        node.crash(true);
+        node.disk().wipe();
+        node.start();
+        awaitExactly(2);
+        assertEquals(1, cluster(2).tolerableFailures());
     }
 
     private static NodeOptions withFounders(NodeOptions from, String... names) {

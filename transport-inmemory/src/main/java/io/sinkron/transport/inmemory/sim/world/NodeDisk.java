@@ -99,4 +99,15 @@ public final class NodeDisk {
         storage.wipe();
         world.observers().forEach(observer -> observer.wiped(node));
     }
+
+    /** Replaces the disk by an empty one, whose first start gets its number from a wall clock that is behind. */
+    public void wipeWithClockBehind() {
+        wipe();
+        storage.setClockBehind();
+    }
+
+    /** Puts back the disk that the last wipe has replaced, while the node is down. */
+    public void undoWipe() {
+        storage.undoWipe();
+    }
 }

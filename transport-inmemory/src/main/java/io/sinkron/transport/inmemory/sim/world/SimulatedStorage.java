@@ -70,6 +70,8 @@ final class SimulatedStorage {
     /** Whether the first start on the present disk, which is empty, gets a number below that of an earlier one. */
     private boolean isClockBehind;
 
+    private Optional<SimulatedDisk> beforeWipe = Optional.empty();
+
     private long stalledUntilNanos;
     private long extraForceNanos;
     private long spaceBytes = Long.MAX_VALUE;
@@ -159,9 +161,21 @@ final class SimulatedStorage {
 
     /** Replaces the disk by an empty one, while the node is down. Now and then the wall clock is behind at the next start. */
     void wipe() {
+        beforeWipe = Optional.of(disk);
         disk = new SimulatedDisk(directory);
         isClockBehind = random.nextInt(3) == 0;
         beforeDamage = Optional.empty();
+    }
+
+    /** Puts back the disk that the last {@link #wipe} has replaced. */
+    void undoWipe() {
+        disk = beforeWipe.orElseThrow();
+        beforeWipe = Optional.empty();
+    }
+
+    /** Sets the wall clock back for the next start. */
+    void setClockBehind() {
+        isClockBehind = true;
     }
 
     /** Whether no log has been begun on the disk. */
