@@ -30,11 +30,24 @@ final class OptionSources implements IDefaultValueProvider {
     private static final String CONFIG = "--config";
     private static final Pattern INVALID_VALUE = Pattern.compile("Invalid value for option '--([a-z-]+)'");
 
+    /** The variables that the launcher or the server reads, although no option stands for them. */
+    private static final List<String> OTHER_SETTINGS = List.of("config", "java-opts", "log-level");
+
+    /** The variables that {@code lock run} sets, and those that Kubernetes sets for a Service named sinkron. */
+    private static final Pattern GENERATED_VARIABLE =
+            Pattern.compile("SINKRON_(JOB|FENCING_TOKEN|(\\w+_)?(SERVICE_HOST|SERVICE_PORT(_\\w+)?|PORT_\\d+_\\w+))");
+
+    private final Supplier<CommandLine> allCommands;
     private final List<String> arguments;
     private final Map<String, String> environment;
     private final Map<String, Setting> file;
 
-    private OptionSources(String[] arguments, Map<String, String> environment, Map<String, Setting> file) {
+    private OptionSources(
+            Supplier<CommandLine> allCommands,
+            String[] arguments,
+            Map<String, String> environment,
+            Map<String, Setting> file) {
+        this.allCommands = allCommands;
         this.arguments =
                 Arrays.stream(arguments).takeWhile(each -> !each.equals("--")).toList();
         this.environment = environment;
@@ -71,7 +84,7 @@ final class OptionSources implements IDefaultValueProvider {
                                 + "; write OPTION=VALUE, with an option of --help");
             }
         });
-        return new OptionSources(arguments, environment, file);
+        return new OptionSources(allCommands, arguments, environment, file);
     }
 
     private static String configPath(String[] arguments, Map<String, String> environment) {
@@ -105,6 +118,37 @@ final class OptionSources implements IDefaultValueProvider {
         return option.longestName().substring("--".length());
     }
 
+    private static String variable(String key) {
+        return "SINKRON_" + key.toUpperCase(Locale.ROOT).replace('-', '_');
+    }
+
+    /**
+     * Returns a warning for each variable {@code SINKRON_*} that no command reads, with the server's nearest option.
+     * The warnings contain no values, because those may be secrets.
+     */
+    List<String> warningsOfUnknownVariables(CommandLine server) {
+        TreeSet<String> keys = new TreeSet<>(OTHER_SETTINGS);
+        collectNames(server, keys);
+        TreeSet<String> unknown = new TreeSet<>(environment.keySet());
+        // Kubernetes also sets a variable such as SINKRON_CLIENT_PORT to tcp://ADDRESS.
+        unknown.removeIf(name -> !name.startsWith("SINKRON_")
+                || GENERATED_VARIABLE.matcher(name).matches()
+                || (name.endsWith("_PORT") && environment.get(name).startsWith("tcp://")));
+        keys.forEach(key -> unknown.remove(variable(key)));
+        if (!unknown.isEmpty()) {
+            // The commands that people run beside a server share its environment.
+            TreeSet<String> keysOfAllCommands = new TreeSet<>();
+            collectNames(allCommands.get(), keysOfAllCommands);
+            keysOfAllCommands.forEach(key -> unknown.remove(variable(key)));
+        }
+        return unknown.stream()
+                .map(name -> "The variable " + name + " is ignored, because there is no such option; "
+                        + Spelling.closest(name.substring("SINKRON_".length()).replace('_', '-'), keys)
+                                .map(key -> "did you mean '" + key + "' (" + variable(key) + ")?")
+                                .orElse("'sinkron server --help' lists the options"))
+                .toList();
+    }
+
     @Override
     public String defaultValue(ArgSpec argument) {
         if (!(argument instanceof OptionSpec option) || !isSettable(option)) {
@@ -133,7 +177,7 @@ final class OptionSources implements IDefaultValueProvider {
         if (arguments.stream().anyMatch(each -> each.equals("--" + key) || each.startsWith("--" + key + "="))) {
             return Optional.empty();
         }
-        String variable = "SINKRON_" + key.toUpperCase(Locale.ROOT).replace('-', '_');
+        String variable = variable(key);
         String written = environment.getOrDefault(variable, "");
         return Stream.of(new Setting(OptionValues.bare(written), written, variable), file.get(key))
                 .filter(each -> each != null && !each.value().isEmpty())

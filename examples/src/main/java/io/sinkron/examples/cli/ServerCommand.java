@@ -223,6 +223,9 @@ final class ServerCommand extends Subcommand {
             out().println(logFormat == LogFormat.json ? ServerLog.json("INFO", ready) : ready);
             out().flush();
         });
+        if (spec.defaultValueProvider() instanceof OptionSources sources) {
+            sources.warningsOfUnknownVariables(spec.commandLine()).forEach(ServerLog::warn);
+        }
         try {
             node.whenStopped().toCompletableFuture().join();
         } catch (CompletionException e) {

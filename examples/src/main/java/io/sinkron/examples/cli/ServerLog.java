@@ -36,6 +36,11 @@ final class ServerLog {
                 LoggerFactory.getLogger(NAME).error("The thread {} has failed", thread.getName(), failure));
     }
 
+    /** Logs a warning in the server's format. */
+    static void warn(String message) {
+        LoggerFactory.getLogger(NAME).warn(message);
+    }
+
     /** Whether these arguments start a server with JSON. The parser may have failed before it reached the option. */
     static boolean isJson(CommandLine line, String[] arguments, Map<String, String> environment) {
         CommandLine server = line.getSubcommands().get("server");

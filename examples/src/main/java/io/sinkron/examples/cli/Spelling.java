@@ -43,7 +43,7 @@ final class Spelling {
     }
 
     /** Returns the known word that differs by a slip or two, or that begins with the typed one. */
-    private static Optional<String> closest(String word, Collection<String> known) {
+    static Optional<String> closest(String word, Collection<String> known) {
         if (word.length() > MAX_WORD_CHARACTERS) {
             return Optional.empty();
         }
