@@ -51,6 +51,8 @@ spec:
           # Built by examples/docker/Dockerfile; put your registry in front.
           image: sinkron:1.0.0
           imagePullPolicy: IfNotPresent
+          # The heap takes half of the memory limit, and the rest is for the JVM itself and one command in the pod.
+          args: ["-XX:MaxRAMPercentage=50", server]
           env:
             - name: NAMESPACE
               valueFrom:
@@ -66,8 +68,8 @@ spec:
           ports:
             - {name: http, containerPort: 8081}
           resources:
-            requests: {cpu: 100m, memory: 256Mi}
-            limits: {memory: 256Mi}
+            requests: {cpu: 100m, memory: 448Mi}
+            limits: {memory: 448Mi}
           startupProbe:
             httpGet: {path: /health/live, port: http}
             periodSeconds: 2

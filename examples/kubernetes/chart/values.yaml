@@ -5,6 +5,11 @@ members: 3
 # have the same name. An existing cluster must keep its name.
 cluster: sinkron
 
+# The objects are named RELEASE-sinkron, or RELEASE if that contains "sinkron". nameOverride replaces the word "sinkron",
+# and fullnameOverride the whole name. The members and their volumes have this name, so an existing cluster must keep it.
+nameOverride: ""
+fullnameOverride: ""
+
 image:
   # Built by examples/docker/Dockerfile; put your registry in front.
   repository: sinkron
@@ -15,21 +20,24 @@ image:
   pullSecrets: []
 
 # Three such members fit a machine with two processors and 4 GiB. Raise the values for production. The heap takes 70 %
-# of the memory limit. Request as much as the limit, or the member is the first to be evicted. Set no CPU limit, because
-# a throttled member loses its lease after a second.
+# of the memory limit. Leave at least 200 MiB beside the heap, for the JVM itself and one command in the pod. Request as
+# much as the limit, or the member is the first to be evicted. A request above the limit is lowered to it.
+# Set no CPU limit, because a throttled member loses its lease after a second. If a quota forces you to set one, the
+# pods of the backups and of the check before an upgrade get it too.
 resources:
-  requests: {cpu: 250m, memory: 512Mi}
-  limits: {memory: 512Mi}
+  requests: {cpu: 250m, memory: 768Mi}
+  limits: {memory: 768Mi}
 
-# Each member's volume. Kubernetes refuses to change these values later; resize the claims themselves instead.
+# Each member's volume. Kubernetes refuses to change these values in place; see "Enlarge the volumes" in the manual.
 storage:
   size: 10Gi
   # Empty for the default StorageClass.
   className: ""
 
 # Further options of "sinkron server" without their dashes, such as {log-format: json, state-budget: 128m}.
+# The members log a warning for a key that is not an option.
 options: {}
-# Further options of the members' JVM.
+# Further options of the members' JVM. Commands that you run in a member's pod don't inherit them.
 javaOptions: ""
 # Further host names by which callers reach the HTTP API, such as that of an Ingress.
 httpNames: []
@@ -66,7 +74,55 @@ scheduling:
   topologySpreadConstraints: []
   priorityClassName: ""
 
+# For all objects and pods, except the volumes' claims. The labels app and sinkron-access are reserved.
+commonLabels: {}
+commonAnnotations: {}
+# For all pods.
+podLabels: {}
+# For the members' pods.
 podAnnotations: {}
+# For the other pods: the backups, the check before an upgrade, and the maintenance pod.
+jobPodLabels: {}
+jobPodAnnotations: {}
+
+# Additions to the members' pods, in the syntax of Kubernetes. The maintenance pod gets all except extraContainers.
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
+extraInitContainers: []
+extraContainers: []
+
+# Sinkron never calls the Kubernetes API, so the account needs no permissions.
+serviceAccount:
+  # The check before an upgrade runs before a new account exists. With create, it uses the namespace's default account.
+  create: false
+  # The name of the new account, which defaults to that of the members, or the name of an existing one.
+  name: ""
+  annotations: {}
+
+# The two Services for clients, NAME-client and NAME-http.
+service:
+  # ClusterIP (the default), NodePort or LoadBalancer. Turn on TLS and tokens before you expose them. Java clients also
+  # connect to the members' own Services, so callers outside Kubernetes should use the HTTP API.
+  type: ""
+  annotations: {}
+
+# Each probe accepts initialDelaySeconds, periodSeconds, timeoutSeconds and failureThreshold.
+# The default is {periodSeconds: 5, failureThreshold: 120}.
+startupProbe: {}
+# The default is {periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}.
+livenessProbe: {}
+# The default is {periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 2}.
+readinessProbe: {}
+# It must cover a pause of 5 seconds and the member's graceful shutdown.
+terminationGracePeriodSeconds: 45
+
+# Leaves the pods' user and group to the platform, as OpenShift requires.
+openShift: false
+
+# Leaves out the check before an upgrade, for tools that can't pass --no-hooks. Turn it off again afterwards.
+skipCheck: false
 
 networkPolicy:
   # Admits only the members, and the pods of their namespace that have the label sinkron-access: "true".

@@ -40,10 +40,10 @@ spec:
           value: "-XX:MaxRAMPercentage=70"
       resources:
         limits:
-          memory: 512Mi
+          memory: 768Mi
         requests:
           cpu: 250m
-          memory: 512Mi
+          memory: 768Mi
       volumeMounts:
         - {name: data, mountPath: /var/lib/sinkron}
         - {name: tmp, mountPath: /tmp}

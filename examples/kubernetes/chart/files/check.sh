@@ -2,14 +2,14 @@
 set -euo pipefail
 
 refuse() {
-  echo "$1 To skip this check, pass --no-hooks to helm."
+  echo "$1 To skip this check, pass --no-hooks to helm, or set the value skipCheck."
   exit 1
 }
 
 if ! status=$(sinkron cluster status); then
-  # Tools that only render the chart also run this hook before the first installation.
-  [[ $IS_UPGRADE == true ]] || getent hosts "$NAME-http" >/dev/null || exit 0
-  refuse "The cluster does not answer, so its members are unknown."
+  # The hook also runs before the members exist: under Argo CD, and when an installed chart gains this dependency.
+  [[ $IS_INSTALLED == true ]] || getent hosts "$NAME-http" >/dev/null || exit 0
+  refuse "The cluster does not answer, so its members are unknown. See 'Change a cluster that is down' in the manual."
 fi
 echo "$status"
 

@@ -1,15 +1,91 @@
+{{/*
+"helm upgrade --reuse-values" takes the defaults from the installed chart, not from this one. A value that the first
+chart lacked must therefore work when it is absent, and its default belongs in the templates.
+*/}}
+
 {{/* The prefix of all names. A release's name may be too long for a CronJob, or invalid for a Service. */}}
 {{- define "sinkron.name" -}}
-{{- $name := contains "sinkron" .Release.Name | ternary .Release.Name (print .Release.Name "-sinkron") -}}
+{{- $suffix := .Values.nameOverride | default "sinkron" -}}
+{{- $name := contains $suffix .Release.Name | ternary .Release.Name (print .Release.Name "-" $suffix) -}}
+{{- $name = .Values.fullnameOverride | default $name -}}
 {{- if regexMatch "^[a-z][a-z0-9-]{0,44}$" $name -}}
 {{ $name }}
 {{- else -}}
-sinkron-{{ sha256sum .Release.Name | trunc 8 }}
+{{ trunc 36 $suffix }}-{{ sha256sum .Release.Name | trunc 8 }}
 {{- end -}}
 {{- end }}
 
 {{- define "sinkron.scheme" -}}
 {{ if .Values.tls.secret }}https{{ else }}http{{ end }}
+{{- end }}
+
+{{/* Not empty if the members exist. Tools that only render the chart, such as Argo CD, always get an empty result. */}}
+{{- define "sinkron.isInstalled" -}}
+{{ if lookup "v1" "Service" .Release.Namespace (print (include "sinkron.name" .) "-http") }}true{{ end }}
+{{- end }}
+
+{{/* Merges a list of maps into JSON. Later maps win, and a null counts as absent. */}}
+{{- define "sinkron.merge" -}}
+{{- $merged := dict -}}
+{{- range . -}}
+  {{- range $key, $value := . -}}
+    {{- if not (kindIs "invalid" $value) }}{{ $_ := set $merged $key $value }}{{ end -}}
+  {{- end -}}
+{{- end -}}
+{{ toJson $merged }}
+{{- end }}
+
+{{/*
+The labels and annotations of an object or a pod, indented for the top level. Takes the root context, and optional lists
+of maps named labels and annotations, which are added to the common ones.
+*/}}
+{{- define "sinkron.metadata" -}}
+{{- $common := dict "labels" .root.Values.commonLabels "annotations" .root.Values.commonAnnotations -}}
+{{- range $field := list "labels" "annotations" -}}
+  {{- with prepend (get $ $field | default list) (get $common $field) | include "sinkron.merge" | fromJson -}}
+    {{- dict $field . | toYaml | nindent 2 -}}
+  {{- end -}}
+{{- end -}}
+{{- end }}
+
+{{/* The metadata of a pod that is not a member. Takes the root context, and the chart's own labels. */}}
+{{- define "sinkron.jobPodMetadata" -}}
+{{- $values := .root.Values -}}
+{{- $labels := list $values.podLabels $values.jobPodLabels .labels -}}
+{{- include "sinkron.metadata" (dict "root" .root "labels" $labels "annotations" (list $values.jobPodAnnotations)) -}}
+{{- end }}
+
+{{/* The name of the pods' ServiceAccount, or nothing for the namespace's default. */}}
+{{- define "sinkron.serviceAccount" -}}
+{{- with .Values.serviceAccount -}}
+{{ .name | default (empty .create | ternary "" (include "sinkron.name" $)) }}
+{{- end -}}
+{{- end }}
+
+{{/* The number of bytes in a quantity such as 512Mi. */}}
+{{- define "sinkron.bytes" -}}
+{{- $units := dict "m" 0.001 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 -}}
+{{- $units = dict "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 | merge $units -}}
+{{- $unit := toString . | regexFind "[A-Za-z]*$" -}}
+{{ toString . | trimSuffix $unit | mulf (get $units $unit | default 1) | int64 }}
+{{- end }}
+
+{{/* The members' resources. Kubernetes would refuse the default request beside a smaller limit, so it is lowered. */}}
+{{- define "sinkron.resources" -}}
+{{- $resources := .Values.resources | default dict | deepCopy -}}
+{{- $request := ($resources.requests).memory -}}
+{{- $limit := ($resources.limits).memory -}}
+{{- if and $request $limit -}}
+  {{- if gt (include "sinkron.bytes" $request | int64) (include "sinkron.bytes" $limit | int64) -}}
+    {{- $_ := set $resources.requests "memory" $limit -}}
+  {{- end -}}
+{{- end -}}
+{{ toYaml $resources }}
+{{- end }}
+
+{{/* Continues a list with the items of a value. Takes the value and the indentation. */}}
+{{- define "sinkron.items" -}}
+{{- with first . }}{{ toYaml . | nindent (last $) }}{{ end -}}
 {{- end }}
 
 {{/* The fields that all containers of the chart share. */}}
@@ -28,9 +104,11 @@ securityContext:
 enableServiceLinks: false
 securityContext:
   runAsNonRoot: true
+  {{- if not .Values.openShift }}
   runAsUser: 10001
   runAsGroup: 10001
   fsGroup: 10001
+  {{- end }}
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 {{- with .Values.image.pullSecrets }}
@@ -77,13 +155,21 @@ imagePullSecrets:
 {{- end }}
 {{- end }}
 
-{{/* A pod that runs a script against the HTTP API. Takes the root context, script, variables and an optional claim. */}}
+{{/*
+A pod that runs a script against the HTTP API. Takes the root context, script and variables, and optionally a claim and
+isHook. A hook runs before the release's other objects are created, so it must not wait for any of them.
+*/}}
 {{- define "sinkron.scriptPod" -}}
 {{- $values := .root.Values -}}
 metadata:
-  labels: {sinkron-access: "true"}
+  {{- include "sinkron.jobPodMetadata" (dict "root" .root "labels" (dict "sinkron-access" "true")) }}
 spec:
   restartPolicy: Never
+  {{- if not (and .isHook ($values.serviceAccount).create) }}
+  {{- with include "sinkron.serviceAccount" .root }}
+  serviceAccountName: {{ quote . }}
+  {{- end }}
+  {{- end }}
   {{- include "sinkron.pod" .root | nindent 2 }}
   containers:
     - name: sinkron
@@ -103,7 +189,12 @@ spec:
         {{- include "sinkron.accessVariables" .root | trim | nindent 8 }}
       resources:
         requests: {cpu: 100m, memory: 256Mi}
-        limits: {memory: 256Mi}
+        limits:
+          memory: 256Mi
+          {{- with (($values.resources).limits).cpu }}
+          # A quota on CPU limits admits only pods that have one.
+          cpu: {{ quote . }}
+          {{- end }}
       terminationMessagePolicy: FallbackToLogsOnError
       volumeMounts:
         - {name: tmp, mountPath: /tmp}
@@ -128,6 +219,9 @@ spec:
           {{- if $secret }}
           - secret:
               name: {{ quote $secret }}
+              {{- if $.isHook }}
+              optional: true
+              {{- end }}
               items: [{key: {{ quote $key }}, path: {{ quote $key }}}]
           {{- end }}
           {{- end }}

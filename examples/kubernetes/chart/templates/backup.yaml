@@ -6,10 +6,14 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: {{ $name }}-backup
+  {{- include "sinkron.metadata" (dict "root" .) }}
 spec:
   schedule: {{ quote .Values.backup.schedule }}
   concurrencyPolicy: Forbid
   jobTemplate:
+    {{- with include "sinkron.metadata" (dict "root" .) | fromYaml }}
+    metadata: {{ toJson . }}
+    {{- end }}
     spec:
       backoffLimit: 3
       # A Job that can't start would otherwise block all later ones.

@@ -4,6 +4,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ $name }}
+  {{- include "sinkron.metadata" (dict "root" .) }}
 spec:
   podSelector:
     matchLabels: {app: {{ $name }}}

@@ -5,7 +5,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ $name }}
-  labels: {{ toJson .Values.prometheus.labels }}
+  {{- include "sinkron.metadata" (dict "root" . "labels" (list .Values.prometheus.labels)) }}
 spec:
   selector:
     matchLabels: {app: {{ $name }}}
@@ -47,7 +47,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ $name }}
-  labels: {{ toJson .Values.prometheus.labels }}
+  {{- include "sinkron.metadata" (dict "root" . "labels" (list .Values.prometheus.labels)) }}
 spec:
   {{- toYaml $alerts | nindent 2 }}
 {{- end }}

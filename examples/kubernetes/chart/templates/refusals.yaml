@@ -1,7 +1,21 @@
 {{/* Refuses what the schema can't express with a clear message. Renders nothing. */}}
+{{- $name := include "sinkron.name" . }}
+{{- $reserved := "id|peers|servers|join|cluster|bind|http|http-names|data-dir|redis|url|java-opts|token-file|tls-.*" }}
 {{- range $option, $_ := .Values.options }}
-  {{- if regexMatch "^(id|peers|servers|join|cluster|bind|http|http-names|data-dir|redis|url|java-opts|token-file|tls-.*)$" $option }}
+  {{- if regexMatch (printf "^(%s)$" $reserved) $option }}
     {{- fail (printf "options.%s is not allowed, because the chart decides that option; see values.yaml" $option) }}
+  {{- end }}
+{{- end }}
+
+{{- range .Values.extraEnv }}
+  {{- if regexMatch (printf "^(NAMESPACE|SINKRON_(HTTP_ADVERTISE|%s))$" (upper $reserved | replace "-" "_")) .name }}
+    {{- fail (printf "extraEnv must not set %s, because the chart decides that variable; see values.yaml" .name) }}
+  {{- end }}
+{{- end }}
+
+{{- range $value, $labels := pick .Values "commonLabels" "podLabels" "jobPodLabels" }}
+  {{- range $label, $_ := pick (list $labels | include "sinkron.merge" | fromJson) "app" "sinkron-access" }}
+    {{- fail (printf "%s.%s is not allowed, because the chart selects pods by that label" $value $label) }}
   {{- end }}
 {{- end }}
 
@@ -13,7 +27,20 @@
   {{- fail "prometheus.token.secret is required with tokens.secret; name a Secret that holds a token with the role monitor" }}
 {{- end }}
 
-{{- $next := printf "data-%s-%d" (include "sinkron.name" .) (int .Values.members) }}
-{{- if and .Release.IsInstall (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $next) }}
+{{- $next := printf "data-%s-%d" $name (int .Values.members) }}
+{{- $isNew := or .Release.IsInstall (not (include "sinkron.isInstalled" .)) }}
+{{- if and $isNew (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $next) }}
   {{- fail (printf "members is %d, but the claim %s belongs to a larger cluster. Install with the earlier number of members, or delete that claim if its member was removed" (int .Values.members) $next) }}
+{{- end }}
+
+{{- /* Under another name, the members would get empty volumes and found a new cluster. */}}
+{{- if and .Release.IsUpgrade $isNew (not .Values.skipCheck) }}
+  {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+    {{- $isOwn := dig "annotations" "meta.helm.sh/release-name" "" .metadata | eq $.Release.Name }}
+    {{- $isRenamed := and (eq (first .spec.template.spec.containers).name "sinkron") (ne .metadata.name $name) }}
+    {{- /* An application that embeds its members, as in autoscaled.yaml, has no such Service. */}}
+    {{- if and $isOwn $isRenamed (lookup "v1" "Service" $.Release.Namespace (print .metadata.name "-client")) }}
+      {{- fail (printf "The members are named %s, and would start without their data as %s. Restore nameOverride and fullnameOverride, or set skipCheck if you want a new cluster" .metadata.name $name) }}
+    {{- end }}
+  {{- end }}
 {{- end }}

@@ -11,10 +11,16 @@
 {{- range until (int .Values.members) -}}
   {{- $hosts = printf "%s-%d.%s" $name . $name | append $hosts -}}
 {{- end -}}
+{{- $podLabels := list .Values.podLabels (dict "app" $name) -}}
+{{- $podMetadata := dict "root" . "labels" $podLabels "annotations" (list .Values.podAnnotations) -}}
+{{- $startup := dict "periodSeconds" 5 "failureThreshold" 120 -}}
+{{- $liveness := dict "periodSeconds" 10 "timeoutSeconds" 5 "failureThreshold" 6 -}}
+{{- $readiness := dict "periodSeconds" 2 "timeoutSeconds" 2 "failureThreshold" 2 -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
+  {{- include "sinkron.metadata" (dict "root" .) }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.members }}
@@ -24,14 +30,14 @@ spec:
     matchLabels: {app: {{ $name }}}
   template:
     metadata:
-      labels: {app: {{ $name }}}
-      {{- with .Values.podAnnotations }}
-      annotations: {{ toJson . }}
-      {{- end }}
+      {{- include "sinkron.metadata" $podMetadata | fromYaml | toYaml | nindent 6 }}
     spec:
       # A node that stops hands its work over first.
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default 45 | int }}
       {{- include "sinkron.pod" . | nindent 6 }}
+      {{- with include "sinkron.serviceAccount" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       {{- with .Values.scheduling.topologySpreadConstraints }}
       topologySpreadConstraints: {{ toJson . }}
       {{- end }}
@@ -57,9 +63,19 @@ spec:
                   matchLabels: {app: {{ $name }}}
             {{- end }}
         {{- end }}
+      {{- with .Values.extraInitContainers }}
+      initContainers:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
       containers:
         - name: sinkron
           {{- include "sinkron.container" . | nindent 10 }}
+          {{- with .Values.javaOptions }}
+          # The image's entry point, with options for the server alone. As a variable of the container, they would also
+          # apply to each command in the pod, which would then take a second heap or the same JMX port.
+          command: [env, {{ print "SINKRON_JAVA_OPTS=" . | quote }}, /opt/sinkron/sinkron]
+          args: ["-XX:MaxRAMPercentage=70", "-XX:+ExitOnOutOfMemoryError", server]
+          {{- end }}
           env:
             - name: SINKRON_ID
               valueFrom:
@@ -94,38 +110,35 @@ spec:
               valueFrom:
                 secretKeyRef: {name: {{ quote .Values.redis.secret }}, key: {{ quote .Values.redis.key }}}
             {{- end }}
-            {{- with .Values.javaOptions }}
-            - name: SINKRON_JAVA_OPTS
-              value: {{ quote . }}
-            {{- end }}
             {{- range $option, $value := omit .Values.options "http-advertise" }}
             - name: SINKRON_{{ upper $option | replace "-" "_" }}
               {{- /* Without toJson, Helm would print 3600000 as 3.6e+06. */}}
               value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
             {{- end }}
+            {{- include "sinkron.items" (list .Values.extraEnv 12) }}
+          {{- with .Values.extraEnvFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: peers, containerPort: 7401}
             - {name: http, containerPort: 8081}
-          # The heap takes 70 % of the memory limit. Set no CPU limit, because a throttled member loses its lease.
+          # The heap takes 70 % of the memory limit, and the rest is for the JVM itself and one command in the pod.
+          # Set no CPU limit, because a throttled member loses its lease.
           resources:
-            {{- toYaml .Values.resources | nindent 12 }}
+            {{- include "sinkron.resources" . | nindent 12 }}
           # Reading a long log takes a while.
           startupProbe:
             httpGet: {path: /health/live, port: http{{ $probeScheme }}}
-            periodSeconds: 5
-            failureThreshold: 120
+            {{- list $startup .Values.startupProbe | include "sinkron.merge" | fromJson | toYaml | nindent 12 }}
           # A node that waits for the others is not ready, but it must not be killed for that.
           livenessProbe:
             httpGet: {path: /health/live, port: http{{ $probeScheme }}}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
+            {{- list $liveness .Values.livenessProbe | include "sinkron.merge" | fromJson | toYaml | nindent 12 }}
           # Locks only: while Redis is away, holders must still reach their locks.
           readinessProbe:
             httpGet: {path: "/health/ready?service=locks", port: http{{ $probeScheme }}}
-            periodSeconds: 2
-            timeoutSeconds: 2
-            failureThreshold: 2
+            {{- list $readiness .Values.readinessProbe | include "sinkron.merge" | fromJson | toYaml | nindent 12 }}
           # Kubernetes needs a moment to take a pod out of its Services. The node answers until then.
           lifecycle:
             preStop:
@@ -140,6 +153,8 @@ spec:
             {{- if .Values.redis.secret }}
             - {name: redis, mountPath: /etc/redis, readOnly: true}
             {{- end }}
+            {{- include "sinkron.items" (list .Values.extraVolumeMounts 12) }}
+        {{- include "sinkron.items" (list .Values.extraContainers 8) }}
       volumes:
         - name: tmp
           emptyDir: {}
@@ -161,6 +176,7 @@ spec:
         - name: redis
           secret: {secretName: {{ quote . }}, defaultMode: 288}
         {{- end }}
+        {{- include "sinkron.items" (list .Values.extraVolumes 8) }}
   # Kubernetes keeps these claims when the StatefulSet is scaled down or deleted.
   volumeClaimTemplates:
     - metadata:

@@ -5,15 +5,21 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.sinkron.examples.testkit.DockerFiles;
 import io.sinkron.examples.testkit.Program;
 import io.sinkron.examples.testkit.Tools;
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +32,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ChartTest {
     private static final String CHART = "kubernetes/chart";
     private static final YAMLMapper YAML = new YAMLMapper();
+
+    /** The values that the first chart lacked. With --reuse-values, Helm doesn't apply their defaults. */
+    private static final List<String> LATER_VALUES = List.of("""
+            nameOverride fullnameOverride commonLabels commonAnnotations podLabels jobPodLabels jobPodAnnotations
+            extraEnv extraEnvFrom extraVolumes extraVolumeMounts extraInitContainers extraContainers serviceAccount
+            service startupProbe livenessProbe readinessProbe terminationGracePeriodSeconds openShift skipCheck
+            """.strip().split("\\s+"));
 
     private final String helm = Tools.required("helm");
 
@@ -59,6 +72,13 @@ class ChartTest {
             options.data-dir=/tmp                   | options.data-dir is not allowed
             networkPolicy.namespaces={shop}         | networkPolicy.enabled
             prometheus.enabled=true,tokens.secret=a | prometheus.token.secret is required
+            podLabels.app=shop                      | podLabels.app is not allowed
+            commonLabels.sinkron-access=no          | commonLabels.sinkron-access is not allowed
+            extraEnv[0].name=SINKRON_DATA_DIR       | extraEnv must not set SINKRON_DATA_DIR
+            extraVolumes[0].path=/a                 | name
+            fullnameOverride=Locks                  | fullnameOverride
+            service.type=Headless                   | LoadBalancer
+            livenessProbe.path=/health/ready        | path
             """)
     void aWrongValueIsRefused(String values, String message) throws Exception {
         try (Program program = Program.startCommand(List.of(helm, "template", CHART, "--set", values), Map.of())) {
@@ -110,6 +130,182 @@ class ChartTest {
     }
 
     @Test
+    void theLaterValuesMayBeAbsentOrNull() throws Exception {
+        Path chart = folder.resolve("chart");
+        Tools.run(Map.of(), List.of("cp", "-r", CHART, chart.toString()));
+        File defaults = chart.resolve("values.yaml").toFile();
+        YAML.writeValue(defaults, ((ObjectNode) YAML.readTree(defaults)).remove(LATER_VALUES));
+
+        String values = """
+                backup: {claim: backups}
+                maintenance: true
+                networkPolicy: {enabled: true}
+                prometheus: {enabled: true}
+                """;
+        Map<String, JsonNode> expected = render("sinkron", values);
+        String nulls = LATER_VALUES.stream().map(name -> name + ": null\n").collect(Collectors.joining());
+        String innerNulls = """
+                serviceAccount: {create: null, name: null, annotations: null}
+                service: {type: null, annotations: {a: null}}
+                livenessProbe: {periodSeconds: null}
+                podLabels: {a: null}
+                """;
+        for (String more : List.of("", nulls, innerNulls)) {
+            assertEquals(expected, render(chart.toString(), "sinkron", values + more), more);
+        }
+    }
+
+    @Test
+    void labelsAndAnnotationsReachEverythingButSelectorsAndClaims() throws Exception {
+        String values = """
+                backup: {claim: backups}
+                maintenance: true
+                networkPolicy: {enabled: true}
+                prometheus: {enabled: true, labels: {release: monitoring}}
+                serviceAccount: {create: true, annotations: {role: locks}}
+                """;
+        Map<String, JsonNode> plain = render("sinkron", values);
+        Map<String, JsonNode> objects = render("sinkron", values + """
+                commonLabels: {team: shop}
+                commonAnnotations: {owner: "true"}
+                podLabels: {tier: data}
+                podAnnotations: {scrape: always}
+                jobPodLabels: {inject: "false"}
+                jobPodAnnotations: {scrape: never}
+                """);
+        objects.forEach((name, object) -> {
+            assertEquals("shop", object.at("/metadata/labels/team").textValue(), name);
+            assertEquals("true", object.at("/metadata/annotations/owner").textValue(), name);
+            for (String field : List.of("selector", "podSelector", "volumeClaimTemplates")) {
+                assertEquals(plain.get(name).findValues(field), object.findValues(field), name);
+            }
+        });
+        assertEquals(YAML.readTree("""
+                labels: {app: sinkron, team: shop, tier: data}
+                annotations: {owner: "true", scrape: always}
+                """), objects.get("StatefulSet sinkron").at("/spec/template/metadata"));
+        for (String job : List.of("Job sinkron-check", "CronJob sinkron-backup")) {
+            assertEquals(
+                    YAML.readTree("""
+                    labels: {sinkron-access: "true", team: shop, tier: data, inject: "false"}
+                    annotations: {owner: "true", scrape: never}
+                    """), objects.get(job).findPath("template").get("metadata"));
+        }
+        assertHas(objects.get("Pod maintenance"), "tier: data");
+        assertHas(objects.get("PodMonitor sinkron"), "release: monitoring");
+        assertHas(objects.get("ServiceAccount sinkron"), "role: locks");
+    }
+
+    @Test
+    void additionsReachTheMembersAndTheMaintenancePod() throws Exception {
+        Map<String, JsonNode> objects = render("sinkron", """
+                maintenance: true
+                extraEnv: [{name: TZ, value: UTC}]
+                extraEnvFrom: [{configMapRef: {name: shared}}]
+                extraVolumes: [{emptyDir: {}, name: agent}]
+                extraVolumeMounts: [{mountPath: /agent, name: agent}]
+                extraInitContainers: [{name: fetch}]
+                extraContainers: [{name: sidecar}]
+                serviceAccount: {name: existing}
+                service: {type: NodePort, annotations: {internal: "true"}}
+                readinessProbe: {periodSeconds: 7}
+                terminationGracePeriodSeconds: 90
+                """);
+        JsonNode set = objects.get("StatefulSet sinkron");
+        for (JsonNode pod : List.of(set.at("/spec/template"), objects.get("Pod maintenance"))) {
+            JsonNode container = pod.at("/spec/containers/0");
+            assertHas(container.get("env"), "{name: TZ, value: UTC}");
+            assertHas(container, "envFrom: [{configMapRef: {name: shared}}]");
+            assertHas(container.get("volumeMounts"), "{mountPath: /agent, name: agent}");
+            assertHas(pod.at("/spec/volumes"), "{emptyDir: {}, name: agent}");
+            assertHas(pod, "initContainers: [{name: fetch}]");
+            assertHas(pod, "serviceAccountName: existing");
+        }
+        assertEquals("sidecar", set.at("/spec/template/spec/containers/1/name").asText());
+        assertHas(set.findPath("readinessProbe"), "{failureThreshold: 2, periodSeconds: 7, timeoutSeconds: 2}");
+        assertHas(set, "terminationGracePeriodSeconds: 90");
+        assertHas(objects.get("Job sinkron-check"), "serviceAccountName: existing");
+        assertFalse(objects.containsKey("ServiceAccount existing"));
+        for (String service : List.of("Service sinkron-client", "Service sinkron-http")) {
+            assertHas(objects.get(service), "type: NodePort");
+            assertHas(objects.get(service), "internal: 'true'");
+        }
+        assertFalse(objects.get("Service sinkron").get("spec").has("type"));
+        assertFalse(objects.get("Service sinkron-0").get("spec").has("type"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            shop  | nameOverride: locks     | shop-locks
+            locks | nameOverride: locks     | locks
+            shop  | fullnameOverride: locks | locks
+            """)
+    void theNameCanBeOverridden(String release, String values, String name) throws Exception {
+        Map<String, JsonNode> objects = render(release, values);
+        assertHas(objects.get("StatefulSet " + name), "serviceName: " + name);
+        assertHas(objects.get("Job " + name + "-check"), "value: http://" + name + "-http:8081");
+    }
+
+    @Test
+    void onlyTheServerGetsTheJavaOptions() throws Exception {
+        JsonNode container = render("sinkron", "javaOptions: -Xms300m -verbose:gc")
+                .get("StatefulSet sinkron")
+                .at("/spec/template/spec/containers/0");
+        List<String> expected = new ArrayList<>(List.of("env", "SINKRON_JAVA_OPTS=-Xms300m -verbose:gc"));
+        expected.addAll(DockerFiles.command("ENTRYPOINT"));
+        expected.add("server");
+        assertEquals(
+                YAML.valueToTree(expected),
+                YAML.createArrayNode()
+                        .addAll((ArrayNode) container.get("command"))
+                        .addAll((ArrayNode) container.get("args")));
+        assertFalse(container.get("env").toString().contains("-Xms"));
+    }
+
+    /** Values that were written for a smaller default request may set only the limit. */
+    @ParameterizedTest
+    @CsvSource({"512Mi, 512Mi", "0.6Gi, 0.6Gi", "800M, 800M", "600000000, 600000000", "1G, 768Mi", "2Gi, 768Mi"})
+    void theDefaultRequestNeverExceedsTheLimit(String limit, String request) throws Exception {
+        JsonNode set = render("sinkron", "resources: {limits: {memory: " + limit + "}}")
+                .get("StatefulSet sinkron");
+        assertEquals(request, set.findPath("resources").at("/requests/memory").asText());
+    }
+
+    @Test
+    void theCheckWaitsForNothingThatTheReleaseCreates() throws Exception {
+        Map<String, JsonNode> objects =
+                render("sinkron", "{tokens: {secret: tokens}, serviceAccount: {create: true}, backup: {claim: a}}");
+        JsonNode check = objects.get("Job sinkron-check");
+        assertHas(check, "{name: tokens, optional: true}");
+        assertEquals(List.of(), check.findValues("serviceAccountName"));
+        assertHas(objects.get("CronJob sinkron-backup"), "serviceAccountName: sinkron");
+        assertFalse(render("sinkron", "skipCheck: true").containsKey("Job sinkron-check"));
+    }
+
+    @Test
+    void everyPodFitsAQuotaOnCpuLimitsAndAUserThatThePlatformAssigns() throws Exception {
+        Map<String, JsonNode> objects = render(
+                "sinkron", "{resources: {limits: {cpu: 2}}, openShift: true, backup: {claim: a}, maintenance: true}");
+        for (String name :
+                List.of("StatefulSet sinkron", "Job sinkron-check", "CronJob sinkron-backup", "Pod maintenance")) {
+            JsonNode object = objects.get(name);
+            assertEquals("2", object.findPath("limits").path("cpu").asText(), name);
+            assertHas(object, "runAsNonRoot: true");
+            for (String field : List.of("runAsUser", "runAsGroup", "fsGroup")) {
+                assertEquals(List.of(), object.findValues(field), name);
+            }
+        }
+    }
+
+    @Test
+    void withTlsTheServicesDeclareHttps() throws Exception {
+        Map<String, JsonNode> objects = render("sinkron", "tls: {secret: issued}");
+        for (String service : List.of("Service sinkron", "Service sinkron-http", "Service sinkron-0")) {
+            assertHas(objects.get(service), "{port: 8081, appProtocol: https}");
+        }
+    }
+
+    @Test
     void aHealthyClusterDoesNotHideTheAlertsOfAnother() throws Exception {
         JsonNode rules = render("sinkron", "prometheus: {enabled: true}").get("PrometheusRule sinkron");
         YAML.writeValue(folder.resolve("rules.yml").toFile(), rules.get("spec"));
@@ -132,8 +328,12 @@ class ChartTest {
 
     /** Returns the objects by their kind and name. */
     private Map<String, JsonNode> render(String release, String values) throws Exception {
+        return render(CHART, release, values);
+    }
+
+    private Map<String, JsonNode> render(String chart, String release, String values) throws Exception {
         Path file = Files.writeString(folder.resolve("values.yaml"), values);
-        List<String> command = List.of(helm, "template", release, CHART, "-n", "production", "-f", file.toString());
+        List<String> command = List.of(helm, "template", release, chart, "-n", "production", "-f", file.toString());
         Map<String, JsonNode> objects = new HashMap<>();
         try (var documents =
                 YAML.readerFor(JsonNode.class).<JsonNode>readValues(String.join("\n", Tools.run(Map.of(), command)))) {

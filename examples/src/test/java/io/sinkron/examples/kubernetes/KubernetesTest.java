@@ -1,6 +1,7 @@
 package io.sinkron.examples.kubernetes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -50,7 +51,7 @@ class KubernetesTest {
                 mkdir examples previous application
                 cp -r '%1$s/examples/kubernetes' examples
                 git -C '%1$s' archive %2$s:examples/kubernetes | tar -x -C previous
-                sed -E -i.original 's#(image|repository): sinkron#\\1: %3$s#' {previous,examples/kubernetes,%4$s}/*.yaml
+                sed -E -i.original 's#(image|repository): sinkron#\\1: %3$s#' {previous,previous/chart,examples/kubernetes,%4$s}/*.yaml
                 """.formatted(Manual.ROOT.toAbsolutePath(), Release.LATEST.commit(), REPOSITORY, CHART));
         try (InputStream code = Application.class.getResourceAsStream("Application.class")) {
             Files.copy(code, folder.resolve("application/Application.class"));
@@ -159,7 +160,7 @@ class KubernetesTest {
         String check = "kubectl exec sinkron-1 -- sinkron cluster check --url sinkron-0.sinkron:8081";
         members.run(applyPrevious);
         members.await(check);
-        startApplication(members, "sinkron", "sinkron");
+        startApplication(members, "sinkron-client", "sinkron");
 
         for (String command : recipe("Without Helm")) {
             members.run(command.replace("sinkron.yaml", manifest));
@@ -171,6 +172,98 @@ class KubernetesTest {
         members.run(applyPrevious);
         members.await(check);
         verifyApplication(members);
+    }
+
+    @Test
+    void thePreviousChartIsUpgradedInPlace() throws Exception {
+        members.run("helm install sinkron previous/chart --wait");
+        startApplication(members, "sinkron-client", "sinkron");
+        String objects = "kubectl get statefulset,service,pvc,pdb -o custom-columns=:.metadata.name,:.metadata.uid,"
+                + ":.spec.selector,:.spec.volumeName,:.spec.template.spec.volumes";
+        String before = members.run(objects);
+        String image = ofTheMembers("image");
+        String resources = ofTheMembers("resources");
+        long budget = stateBudget();
+
+        members.run(UPGRADE + "; " + ROLLOUT);
+        assertNotEquals(image, ofTheMembers("image"));
+        assertEquals(resources, ofTheMembers("resources"));
+        assertEquals(budget, stateBudget());
+        assertEquals(before, members.run(objects));
+
+        play("Upgrade to a new release");
+        assertEquals("768Mi", ofTheMembers("resources.limits.memory"));
+        assertTrue(stateBudget() >= budget);
+        assertEquals(before, members.run(objects));
+
+        members.run("helm rollback sinkron 1; " + ROLLOUT);
+        assertEquals(image, ofTheMembers("image"));
+        verifyApplication(members);
+    }
+
+    @Test
+    void aClusterThatIsDownIsCorrectedAndItsVolumesAreEnlarged() throws Exception {
+        play("Install");
+        send("early");
+        members.run(UPGRADE + "--no-hooks --set image.tag=not/a/Tag; kubectl delete pod -l app=sinkron");
+        members.await("kubectl get pods | grep -c InvalidImageName | grep -x 3");
+        assertCheckRefuses(UPGRADE + "--set image.tag=", "Change a cluster that is down");
+        play("Change a cluster that is down");
+        awaitHealthy(3);
+
+        String pods = "kubectl get pods -l app=sinkron -o jsonpath='{.items[*].metadata.uid}'";
+        String before = members.run(pods);
+        List<String> enlarge = recipe("Enlarge the volumes");
+        String storageClass = "\"$(kubectl get pvc data-sinkron-0 -o jsonpath='{.spec.storageClassName}')\"";
+        if (members.run("kubectl get storageclass " + storageClass + " -o jsonpath='{.allowVolumeExpansion}'")
+                .equals("true")) {
+            members.run(enlarge.get(0));
+        } else {
+            members.assertFails(enlarge.get(0), "must support resize");
+        }
+        members.run(String.join("\n", enlarge.subList(1, enlarge.size())) + "\n" + ROLLOUT);
+        assertEquals("20Gi", members.run("kubectl get statefulset sinkron -o jsonpath='{..requests.storage}'"));
+        assertEquals(before, members.run(pods));
+        assertMessages("early");
+    }
+
+    @Test
+    void anInstalledChartGainsTheDependencyWithAPlatformsValues() throws Exception {
+        Files.writeString(Files.createDirectory(folder.resolve("shop")).resolve("Chart.yaml"), """
+                apiVersion: v2
+                name: shop
+                version: 1.0.0
+                dependencies: [{name: sinkron, version: "*", condition: sinkron.enabled}]
+                """);
+        Files.writeString(folder.resolve("shop/values.yaml"), """
+                sinkron:
+                  members: 1
+                  fullnameOverride: sinkron
+                  resources: {limits: {cpu: 2}}
+                  javaOptions: -Xms450m -Xmx450m -XX:+AlwaysPreTouch
+                  options: {state-bugdet: 128m}
+                  serviceAccount: {create: true}
+                  commonLabels: {team: shop}
+                  extraEnv: [{name: GREETING, value: hello}]
+                  extraVolumes: [{name: scratch, emptyDir: {}}]
+                  extraVolumeMounts: [{name: scratch, mountPath: /scratch}]
+                  startupProbe: {periodSeconds: 2}
+                """);
+        members.run("kubectl create quota team --hard=limits.cpu=8");
+        members.run("mkdir shop/charts; cp -r " + CHART + " shop/charts/sinkron");
+        members.run("helm install shop ./shop --set sinkron.enabled=false");
+        String upgrade = "helm upgrade shop ./shop --wait --set sinkron.enabled=true";
+        members.run(upgrade);
+
+        // A command with the member's heap would exceed the memory limit.
+        send("early");
+        members.run("kubectl exec sinkron-0 -- grep -q AlwaysPreTouch /proc/1/cmdline");
+        members.run("kubectl exec sinkron-0 -- sh -c 'test $GREETING = hello -a -d /scratch'");
+        members.run("kubectl logs sinkron-0 | grep \"did you mean 'state-budget'\"");
+        members.assertFails(upgrade + ",sinkron.fullnameOverride=locks", "would start without their data");
+        members.run(upgrade);
+        assertEquals("0", members.run("kubectl get pod sinkron-0 -o jsonpath='{..restartCount}'"));
+        assertMessages("early");
     }
 
     @Test
@@ -290,6 +383,21 @@ class KubernetesTest {
                 """);
         members.run("kubectl delete pod " + pod);
         members.await("kubectl logs " + pod + " | grep 'log damaged'");
+    }
+
+    /** Returns a field of the members' container. */
+    private String ofTheMembers(String field) throws Exception {
+        return members.run("kubectl get statefulset sinkron -o jsonpath='{..containers[0]." + field + "}'");
+    }
+
+    private long stateBudget() throws Exception {
+        String health = members.run("kubectl exec sinkron-0 -- bash -c 'exec 3<>/dev/tcp/127.0.0.1/8081;"
+                + " printf \"GET /health/ready HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n\" >&3;"
+                + " tail -n 1 <&3'");
+        return new YAMLMapper()
+                .readTree(health)
+                .requiredAt("/state/budget_bytes")
+                .asLong();
     }
 
     private long fencingToken() throws Exception {
