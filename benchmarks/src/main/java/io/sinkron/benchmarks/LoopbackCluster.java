@@ -3,20 +3,18 @@ package io.sinkron.benchmarks;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.transport.netty.NettyTransport;
+import io.sinkron.wal.FileRetry;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** Nodes in this process, over TCP on loopback, each with its log on disk in a directory that is removed at the end. */
 public final class LoopbackCluster implements AutoCloseable {
@@ -127,14 +125,6 @@ public final class LoopbackCluster implements AutoCloseable {
 
     /** Deletes a directory with its contents. */
     public static void deleteTree(Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            files.sorted(Comparator.reverseOrder()).forEach(file -> {
-                try {
-                    Files.delete(file);
-                } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                }
-            });
-        }
+        FileRetry.upTo(FileRetry.PATIENCE).deleteTree(directory);
     }
 }

@@ -28,6 +28,7 @@ public final class BackupDirectory {
     private static final String UNFINISHED = ".sinkron-unfinished";
     private static final Set<String> IGNORED = Set.of(UNFINISHED, "lost+found");
     private static final FileLogOptions SMALL_SEGMENTS = FileLogOptions.ofSegmentBytes(64 << 10);
+    private static final FileRetry RETRY = FileRetry.upTo(FileRetry.PATIENCE);
 
     private BackupDirectory() {}
 
@@ -36,6 +37,7 @@ public final class BackupDirectory {
      *
      * @param owner returns the directory's owner for the cluster's name
      */
+    @SuppressWarnings("try") // The disk is closed early before its directory is deleted.
     public static long save(InputStream backup, Path directory, UnaryOperator<String> owner) throws IOException {
         boolean isNew = !Files.exists(directory);
         if (!isNew) {
@@ -53,7 +55,7 @@ public final class BackupDirectory {
                 write(in, head, unfinished, owner.apply(head.cluster()));
                 LogInspector.open(FileDisk.open(unfinished)).close();
                 for (String name : FileDisk.open(unfinished).list()) {
-                    Files.move(unfinished.resolve(name), directory.resolve(name));
+                    RETRY.move(unfinished.resolve(name), directory.resolve(name));
                 }
                 delete(unfinished);
                 target.forceDirectory();
@@ -63,7 +65,8 @@ public final class BackupDirectory {
                     delete(unfinished);
                     deleteFiles(directory);
                     if (isNew) {
-                        Files.delete(directory);
+                        target.close(); // Windows may keep the deleted lock file in the directory while it is open.
+                        RETRY.delete(directory);
                     }
                 } catch (IOException also) {
                     failure.addSuppressed(also);
@@ -102,14 +105,14 @@ public final class BackupDirectory {
     private static void delete(Path directory) throws IOException {
         if (Files.isDirectory(directory)) {
             deleteFiles(directory);
-            Files.delete(directory);
+            RETRY.delete(directory);
         }
     }
 
     private static void deleteFiles(Path directory) throws IOException {
         for (Path path : list(directory)) {
             if (Files.isRegularFile(path)) {
-                Files.delete(path);
+                RETRY.delete(path);
             }
         }
     }

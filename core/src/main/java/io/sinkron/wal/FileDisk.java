@@ -2,28 +2,22 @@ package io.sinkron.wal;
 
 import io.sinkron.spi.Disk;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileStore;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A real directory, accessed through {@link FileChannel}s. Files are never mapped: an I/O error on a mapped page kills
@@ -32,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * process is refused before it opens the file.
  *
  * <p>While the directory is locked, opening a file is retried if the system refuses it, for example because of too many
- * open files ({@link OpenRetry}). An operation that fails on an open file is never retried.
+ * open files. On Windows, so are renaming and deleting ({@link FileRetry}). An operation that fails on an open file is
+ * never retried.
  *
  * <p>A directory is forced by opening it read-only and forcing that, as POSIX systems allow. On Windows that isn't
  * possible, and the file system's own journal orders the names.
@@ -44,12 +39,10 @@ public final class FileDisk implements Disk {
             EnumSet.of(StandardOpenOption.READ, StandardOpenOption.WRITE);
     private static final Set<StandardOpenOption> CREATE =
             EnumSet.of(StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE);
-    private static final boolean FORCES_DIRECTORIES =
-            !System.getProperty("os.name", "").toLowerCase(Locale.ROOT).startsWith("windows");
 
     private final Path directory;
     private final FileStore volume;
-    private final OpenRetry retry = new OpenRetry(OpenRetry.PATIENCE);
+    private final FileRetry retry = new FileRetry(FileRetry.PATIENCE, FileRetry.IS_WINDOWS);
     private FileChannel lockChannel;
     private FileChannel claim;
 
@@ -70,7 +63,7 @@ public final class FileDisk implements Disk {
         try {
             Files.createDirectories(absolute);
             for (Path made = absolute; !made.equals(existing) && made.getParent() != null; made = made.getParent()) {
-                force(made.getParent(), OpenRetry.NONE);
+                force(made.getParent(), FileRetry.NONE);
             }
             return new FileDisk(absolute.toRealPath());
         } catch (IOException e) {
@@ -192,7 +185,7 @@ public final class FileDisk implements Disk {
     public void rename(String from, String to) throws IOException {
         Path source = resolve(from);
         try {
-            Files.move(source, resolve(to), StandardCopyOption.ATOMIC_MOVE);
+            retry.move(source, resolve(to), StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             throw new IOException("cannot rename " + source + " to " + to + ": " + e, e);
         }
@@ -202,7 +195,7 @@ public final class FileDisk implements Disk {
     public void delete(String name) throws IOException {
         Path path = resolve(name);
         try {
-            Files.deleteIfExists(path);
+            retry.delete(path);
         } catch (IOException e) {
             throw new IOException("cannot delete " + path + ": " + e, e);
         }
@@ -213,8 +206,8 @@ public final class FileDisk implements Disk {
         force(directory, retry);
     }
 
-    private static void force(Path directory, OpenRetry retry) throws IOException {
-        if (!FORCES_DIRECTORIES) {
+    private static void force(Path directory, FileRetry retry) throws IOException {
+        if (FileRetry.IS_WINDOWS) {
             return;
         }
         try (FileChannel channel = retry.open(directory, () -> FileChannel.open(directory, StandardOpenOption.READ))) {
@@ -370,103 +363,6 @@ public final class FileDisk implements Disk {
 
         private IOException failed(String what, long offset, IOException cause) {
             return new IOException("cannot " + what + " " + path + " at offset " + offset + ": " + cause, cause);
-        }
-    }
-
-    /**
-     * Retries to open a file while the system refuses it, for example because the process has too many open files. This
-     * is safe: opening a file changes no data. Thread-safe.
-     *
-     * <p>The JDK doesn't report the error's number, and the text depends on the locale. So every failure is retried
-     * except those with an exception of their own: a missing file, a missing permission.
-     */
-    static final class OpenRetry {
-        /** How long to retry; about as long as the idle connections of a server last. */
-        static final Duration PATIENCE = Duration.ofSeconds(60);
-
-        /** Tries once. */
-        static final OpenRetry NONE = new OpenRetry(Duration.ZERO);
-
-        private static final Logger LOG = LoggerFactory.getLogger(OpenRetry.class);
-        private static final long FIRST_PAUSE_MILLIS = 5;
-        private static final long LONGEST_PAUSE_MILLIS = 500;
-
-        private final Duration patience;
-        private volatile boolean isAllowed;
-
-        /** @param patience the longest time from the first attempt to the last */
-        OpenRetry(Duration patience) {
-            this.patience = patience;
-        }
-
-        /**
-         * Allows or forbids retries from now on; at first they are forbidden. Forbidding them fails the calls that are
-         * waiting.
-         */
-        void allow(boolean allowed) {
-            isAllowed = allowed;
-        }
-
-        /**
-         * Opens a file, waiting if necessary.
-         *
-         * @throws IOException the last failure
-         */
-        <T> T open(Path path, Opening<T> opening) throws IOException {
-            try {
-                return opening.open();
-            } catch (FileSystemException e) {
-                if (!isAllowed || !mayPass(e)) {
-                    throw e;
-                }
-                LOG.warn(
-                        "Cannot open {}: {}; retrying for {} s, then the node stops. If too many files are open, raise the"
-                                + " limit (ulimit -n)",
-                        path,
-                        e.getReason(),
-                        patience.toSeconds());
-                return openLater(path, opening, e);
-            }
-        }
-
-        private <T> T openLater(Path path, Opening<T> opening, FileSystemException first) throws IOException {
-            FileSystemException last = first;
-            long beganNanos = System.nanoTime();
-            long pause = FIRST_PAUSE_MILLIS;
-            while (mayPass(last) && System.nanoTime() - beganNanos < patience.toNanos()) {
-                sleep(pause);
-                pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
-                if (!isAllowed) {
-                    break;
-                }
-                try {
-                    T opened = opening.open();
-                    LOG.info("Opened {} after retrying", path);
-                    return opened;
-                } catch (FileSystemException e) {
-                    last = e;
-                }
-            }
-            throw last;
-        }
-
-        private static boolean mayPass(FileSystemException failure) {
-            return failure.getClass() == FileSystemException.class;
-        }
-
-        private static void sleep(long millis) throws InterruptedIOException {
-            try {
-                Thread.sleep(millis);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new InterruptedIOException("interrupted while retrying to open a file of the log");
-            }
-        }
-
-        /** Opens a file once. */
-        @FunctionalInterface
-        interface Opening<T> {
-            T open() throws IOException;
         }
     }
 

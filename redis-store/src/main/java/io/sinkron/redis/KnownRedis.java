@@ -1,12 +1,14 @@
 package io.sinkron.redis;
 
 import io.sinkron.redis.RedisServers.Slots;
+import io.sinkron.wal.FileRetry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
@@ -21,6 +23,9 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class KnownRedis {
     private static final Logger LOG = LoggerFactory.getLogger(KnownRedis.class);
+
+    /** The limit is short, because the file is written on a thread that also runs the store's timers. */
+    private static final FileRetry RETRY = FileRetry.upTo(Duration.ofSeconds(2));
 
     private final Path file;
     private final String name;
@@ -59,7 +64,7 @@ final class KnownRedis {
                     StandardOpenOption.TRUNCATE_EXISTING,
                     StandardOpenOption.WRITE,
                     StandardOpenOption.SYNC);
-            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+            RETRY.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             LOG.warn("Can't write {} ({}), so this node's next start needs Redis to be reachable", file, e.toString());
         }

@@ -1,5 +1,6 @@
 package io.sinkron.benchmarks.report;
 
+import io.sinkron.wal.FileRetry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -53,7 +54,7 @@ record Limits(double forceMicros, double roundTripMicros) {
                 channel.force(false);
             });
         } finally {
-            Files.delete(file);
+            FileRetry.upTo(FileRetry.PATIENCE).delete(file);
         }
     }
 

@@ -4,6 +4,7 @@ import io.lettuce.core.RedisException;
 import io.sinkron.cluster.Setting;
 import io.sinkron.examples.migrate.MigrationPlan.External;
 import io.sinkron.wal.FileDisk;
+import io.sinkron.wal.FileRetry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,6 +42,8 @@ public final class Migration {
      */
     private static final List<String> LOCK_SETTINGS =
             List.of("maxSessions", "maxLocks", "maxHolds", "", "maxWaitersPerLock", "maxWaits");
+
+    private static final FileRetry RETRY = FileRetry.upTo(FileRetry.PATIENCE);
 
     private final MigrationPlan plan;
     private final OldCluster old;
@@ -95,8 +98,8 @@ public final class Migration {
         }
         describeResult(counts, report);
         Files.write(unfinished.resolve(REPORT), report, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
-        Files.deleteIfExists(target);
-        Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
+        RETRY.delete(target);
+        RETRY.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
         FileDisk.open(target.resolve("..")).forceDirectory();
         return report;
     }
@@ -159,7 +162,7 @@ public final class Migration {
         try (Stream<Path> files = Files.walk(unfinished)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 if (!file.equals(mark) && !file.equals(unfinished)) {
-                    Files.delete(file);
+                    RETRY.delete(file);
                 }
             }
         }
