@@ -16,6 +16,7 @@ import picocli.CommandLine.ParameterException;
         name = "demo",
         description = "Starts three nodes in this process, runs a tour of the services with checks, and keeps serving.")
 final class DemoCommand extends Subcommand {
+    private static final int DEFAULT_PORT = 8081;
     private static final int MAX_PORT = 65_533;
 
     @Mixin
@@ -26,11 +27,10 @@ final class DemoCommand extends Subcommand {
 
     @Option(
             names = "--http-port",
-            defaultValue = "8081",
             paramLabel = "PORT",
             description = "The port of the first node's HTTP API; the other nodes use the next two. 0 chooses"
-                    + " free ports. Default: ${DEFAULT-VALUE}")
-    private int httpPort;
+                    + " free ports. Default: " + DEFAULT_PORT + ", or free ports if one of the three is in use.")
+    private Integer httpPort;
 
     @Option(
             names = "--http-host",
@@ -55,7 +55,7 @@ final class DemoCommand extends Subcommand {
 
     @Override
     public Integer call() throws StartException {
-        if (httpPort < 0 || httpPort > MAX_PORT) {
+        if (httpPort != null && (httpPort < 0 || httpPort > MAX_PORT)) {
             throw new ParameterException(
                     spec.commandLine(),
                     "Invalid value for option '--http-port': " + httpPort + " is not within 0 to " + MAX_PORT);
@@ -66,12 +66,18 @@ final class DemoCommand extends Subcommand {
                     "Invalid value for option '--http-host': '" + httpHost
                             + "' is not a host name or address; leave out the scheme, brackets and the port");
         }
+        HostPort http = new HostPort(httpHost, httpPort == null ? DEFAULT_PORT : httpPort);
+        boolean needsOtherPorts = httpPort == null && !Demo.arePortsFree(http);
         Demo demo = Demo.start(
                 out(),
                 Optional.ofNullable(dataDirectory),
-                new HostPort(httpHost, httpPort),
+                needsOtherPorts ? http.withPort(0) : http,
                 Optional.ofNullable(redis).map(RedisUri::text));
         Shutdown shutdown = Shutdown.onSignal(demo::close);
+        if (needsOtherPorts) {
+            out().println("Port " + DEFAULT_PORT + " or one of the next two is in use, so the nodes serve HTTP at "
+                    + String.join(" ", demo.urls()));
+        }
         int status = demo.play() ? 0 : 1;
         shutdown.status(status);
         if (!once) {

@@ -27,6 +27,9 @@ public final class ProcessText {
     private static final Path OWN = Path.of("/proc/self");
     private static final char ESCAPE = '\uDC00';
     private static final char UNDECODABLE = '\uFFFD';
+    private static final boolean IS_WINDOWS = System.getProperty("os.name", "").startsWith("Windows");
+    private static final String ADVICE_ON_WINDOWS = "on Windows, Java replaces an argument's characters outside the"
+            + " system's code page with '?', so set the option with its SINKRON_ variable or in the --config file";
 
     private ProcessText() {}
 
@@ -64,8 +67,8 @@ public final class ProcessText {
     private static String[] decodedByTheJvm(String[] decoded) {
         for (String each : decoded) {
             if (each.indexOf(UNDECODABLE) >= 0) {
-                throw new IllegalArgumentException(
-                        "The argument '" + each + "' can't be decoded in this locale; set LC_ALL to one with UTF-8");
+                throw new IllegalArgumentException("The argument '" + each + "' can't be decoded in this locale; "
+                        + (IS_WINDOWS ? ADVICE_ON_WINDOWS : "set LC_ALL to one with UTF-8"));
             }
         }
         return decoded;
@@ -174,9 +177,17 @@ public final class ProcessText {
             boolean isInHome = text.startsWith("~/") && !Files.exists(Path.of(text));
             return isInHome ? home().resolve("." + text.substring(1)).normalize() : Path.of(text);
         } catch (InvalidPathException e) {
-            String help = isAscii(text) ? "" : "; set LC_ALL to a locale with UTF-8, such as C.UTF-8";
-            throw new IllegalArgumentException("'" + text + "' can't be used as a path" + help, e);
+            throw new IllegalArgumentException(
+                    "'" + text + "' can't be used as a path" + pathAdvice(text, IS_WINDOWS), e);
         }
+    }
+
+    /** Returns the end of the message about an invalid path; empty if the path's encoding can't be the cause. */
+    static String pathAdvice(String text, boolean isWindows) {
+        if (isWindows) {
+            return text.contains("?") ? "; " + ADVICE_ON_WINDOWS : "";
+        }
+        return isAscii(text) ? "" : "; set LC_ALL to a locale with UTF-8, such as C.UTF-8";
     }
 
     private static Path home() {

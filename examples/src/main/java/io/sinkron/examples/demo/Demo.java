@@ -2,17 +2,20 @@ package io.sinkron.examples.demo;
 
 import io.sinkron.examples.server.HostPort;
 import io.sinkron.examples.server.StartException;
+import io.sinkron.wal.FileRetry;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** The tour: starts three nodes, plays every chapter, and cleans up. Thread-safe for {@link #close} only. */
 public final class Demo implements AutoCloseable {
+    /** The limit is short, because a user who has pressed Ctrl-C is waiting. */
+    private static final Duration REMOVAL_PATIENCE = Duration.ofSeconds(5);
+
     private final PrintStream out;
     private final Path directory;
     private final boolean isTemporary;
@@ -55,6 +58,15 @@ public final class Demo implements AutoCloseable {
             }
             throw e;
         }
+    }
+
+    /**
+     * Returns whether the nodes could serve HTTP at this address and the next two ports.
+     *
+     * @param http the address of the first node's API
+     */
+    public static boolean arePortsFree(HostPort http) {
+        return DemoCluster.arePortsFree(http);
     }
 
     private static Path temporary() throws StartException {
@@ -111,10 +123,8 @@ public final class Demo implements AutoCloseable {
     }
 
     private static void remove(Path directory) {
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(file);
-            }
+        try {
+            FileRetry.upTo(REMOVAL_PATIENCE).deleteTree(directory);
         } catch (IOException e) {
             // Nothing depends on it, and the system clears its temporary files anyway.
             return;

@@ -11,6 +11,7 @@ import io.sinkron.examples.server.StartException;
 import io.sinkron.spi.Transport;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Three nodes of this process, each with a TCP transport, a log on disk and an HTTP port of its own. Thread-safe. */
 final class DemoCluster implements AutoCloseable {
@@ -32,6 +35,7 @@ final class DemoCluster implements AutoCloseable {
     private static final HttpLimits LIMITS = HttpLimits.DEFAULT.withConnections(250);
 
     private static final List<NodeId> IDS = List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3"));
+    private static final Pattern HTTP_FAILURE = Pattern.compile("--http \\S+ (.*)");
 
     private final Map<NodeId, NodeConfig> configs = new TreeMap<>();
     private final Map<NodeId, ServerNode> nodes = new TreeMap<>();
@@ -88,9 +92,32 @@ final class DemoCluster implements AutoCloseable {
             }
         } catch (StartException e) {
             cluster.close();
-            throw e;
+            throw inTermsOfTheDemo(e);
         }
         return cluster;
+    }
+
+    /** A node that can't listen names the server's option {@code --http}, which the demo doesn't have. */
+    private static StartException inTermsOfTheDemo(StartException failure) {
+        Matcher http = HTTP_FAILURE.matcher(failure.getMessage());
+        if (!http.matches()) {
+            return failure;
+        }
+        return new StartException(
+                http.group(1) + "; check --http-host, and choose other ports with --http-port (0 finds free ones)",
+                failure);
+    }
+
+    /** Returns whether the nodes could serve HTTP at this address and the next ports. */
+    static boolean arePortsFree(HostPort http) {
+        for (int i = 0; i < IDS.size(); i++) {
+            try (ServerSocket probe = new ServerSocket()) {
+                probe.bind(http.withPort(http.port() + i).toSocketAddress());
+            } catch (IOException inUse) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private static PortBlock reservePorts(int httpPort) throws StartException {

@@ -6,14 +6,26 @@ import java.util.Locale;
 
 /** The output of the tour: chapters, checks, and the number of successful checks. Not thread-safe. */
 final class Report {
+    /** The program writes UTF-8, but a console of Windows expects its own code page, which agrees only on ASCII. */
+    private static final boolean IS_ASCII_ONLY =
+            System.getProperty("os.name", "").startsWith("Windows");
+
     private final PrintStream out;
+    private final String heldMark;
+    private final String failedMark;
     private final long began = System.nanoTime();
     private int chapters;
     private int held;
     private int failed;
 
     Report(PrintStream out) {
+        this(out, IS_ASCII_ONLY);
+    }
+
+    Report(PrintStream out, boolean isAsciiOnly) {
         this.out = out;
+        this.heldMark = isAsciiOnly ? "+" : "✓";
+        this.failedMark = isAsciiOnly ? "X" : "✗";
     }
 
     /** Begins a chapter. */
@@ -36,7 +48,7 @@ final class Report {
         } else {
             failed++;
         }
-        out.println("   " + (isSame ? "✓" : "✗") + " expected: " + expected);
+        out.println("   " + (isSame ? heldMark : failedMark) + " expected: " + expected);
         out.println("     saw:      " + seen);
     }
 

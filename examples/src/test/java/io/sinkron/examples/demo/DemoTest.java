@@ -2,6 +2,7 @@ package io.sinkron.examples.demo;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Codec;
@@ -9,6 +10,13 @@ import io.sinkron.Sinkron;
 import io.sinkron.examples.testkit.Program;
 import io.sinkron.lock.LockAdministration;
 import io.sinkron.transport.netty.NettyTransport;
+import java.io.InputStream;
+import java.net.BindException;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,6 +58,28 @@ class DemoTest {
                     assertTrue(System.nanoTime() - end < 0, "the job has not run");
                     Thread.sleep(100);
                 }
+            }
+        }
+    }
+
+    @Test
+    void theDemoUsesOtherPortsIfADefaultPortIsInUse() throws Exception {
+        try (ServerSocket other = new ServerSocket()) {
+            try {
+                other.bind(new InetSocketAddress(DemoCluster.HOST, 8082));
+            } catch (BindException e) {
+                // Another program has the port, which serves this test just as well.
+            }
+            try (Program demo = Program.start("demo")) {
+                String line = demo.awaitLine(each -> each.contains("serve HTTP at "), Duration.ofSeconds(90));
+                URI first = URI.create(line.replaceFirst(".* at (\\S+) .*", "$1"));
+                assertNotEquals(8081, first.getPort());
+                try (InputStream page =
+                        first.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
+                    assertTrue(new String(page.readAllBytes(), StandardCharsets.UTF_8).contains("<html"));
+                }
+                demo.terminate(); // lets the demo remove its directory
+                demo.await(Duration.ofSeconds(90));
             }
         }
     }
