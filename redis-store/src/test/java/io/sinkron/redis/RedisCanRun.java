@@ -31,7 +31,7 @@ public final class RedisCanRun implements ExecutionCondition {
 
     private static String announce(String obstacle) {
         String message = "The tests of the Redis store are skipped, as their Redis can't be used here: " + obstacle
-                + ". Name another server with -Dsinkron.redis.server=PATH.";
+                + ". Name another server with \"-Dsinkron.redis.server=PATH\".";
         // The build sends System.err to a file, and prints no reason for a skip.
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8).println(message);
         return message;

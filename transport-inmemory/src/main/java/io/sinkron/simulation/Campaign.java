@@ -104,7 +104,8 @@ final class Campaign {
                 all.faults().size(),
                 shortening.runs(),
                 size(shortest.choices()));
-        String replay = "Run it again: replay(" + seed + "), or -Dsimulation.seed=" + seed + " for a @SimulationTest.";
+        String replay =
+                "Run it again: replay(" + seed + "), or \"-Dsimulation.seed=" + seed + "\" for a @SimulationTest.";
         Story story = journal.story(new Headline(told.invariant(), told.detail(), told.atNanos(), seed, size, replay));
         return new SimulationFailure(story, draw(story), told.cause());
     }

@@ -28,7 +28,7 @@ final class OldData {
     static String jar() {
         String jar = System.getProperty("sinkron.jar.format2");
         Assumptions.assumeTrue(
-                jar != null, "needs -Dsinkron.jar.format2: the path that `.ci/server-jar bb08cdf` prints");
+                jar != null, "needs \"-Dsinkron.jar.format2=PATH\": the path that `.ci/server-jar bb08cdf` prints");
         return jar;
     }
 

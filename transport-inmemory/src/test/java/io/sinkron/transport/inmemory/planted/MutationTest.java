@@ -127,7 +127,7 @@ class MutationTest {
         String share = "%d of %d mutants killed, drawn from %d; see %s"
                 .formatted(killed, judged.size(), mutants.count(), report);
         System.out.printf(
-                "%s%n%d of %d further mutants killed, drawn with -Dsinkron.first.seed=%d%n",
+                "%s%n%d of %d further mutants killed, drawn with \"-Dsinkron.first.seed=%d\"%n",
                 share, killed(lines) - killed, lines.size() - judged.size(), Effort.firstSeed());
         assertTrue(killed * 100 >= (long) FLOOR_PERCENT * judged.size(), share);
     }

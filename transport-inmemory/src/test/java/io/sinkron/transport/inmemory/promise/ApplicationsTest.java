@@ -95,9 +95,10 @@ class ApplicationsTest {
     private static SimulationReport run(long seed) {
         Set<Habit> habits = Habit.draw(seed);
         Simulation.Builder builder = Applications.simulation(seed, habits)
-                .replayCommand(
-                        "mvn -B -pl transport-inmemory -am test -Dtest=ApplicationsTest#aFewSeeds* -Dsinkron.seed="
-                                + seed + " -Dsinkron.clients=" + (habits.contains(Habit.CLIENTS) ? "always" : "never"));
+                .replayCommand("mvn -B -pl transport-inmemory -am test \"-Dtest=ApplicationsTest#aFewSeeds*\""
+                        + " \"-Dsinkron.seed="
+                        + seed + "\" \"-Dsinkron.clients=" + (habits.contains(Habit.CLIENTS) ? "always" : "never")
+                        + "\"");
         if (Boolean.getBoolean("sinkron.trace")) {
             builder.trace(System.out::println);
         }

@@ -65,7 +65,8 @@ final class FillingStore {
             store.drain();
         } catch (RuntimeException | AssertionError failed) {
             throw new AssertionError(
-                    failed + "; replay with -Pslow -Dtest='CacheOptionsTest#aStoreThat*' -Dsinkron.seed=" + seed,
+                    failed + "; replay with -Pslow \"-Dtest=CacheOptionsTest#aStoreThat*\" \"-Dsinkron.seed=" + seed
+                            + "\"",
                     failed);
         }
     }

@@ -82,7 +82,8 @@ final class ManyUsers {
                 seed % 2 == 0 ? Memory.EXTERNAL : Memory.REPLICATED, o -> SimulatedNodes.withCache(o, cache), seed)) {
             new ManyUsers(drawn, nodes).takeAllSteps();
         } catch (RuntimeException | AssertionError failed) {
-            throw new AssertionError(failed + "; replay with -Dtest=CacheOptionsTest -Dsinkron.seed=" + seed, failed);
+            throw new AssertionError(
+                    failed + "; replay with -Dtest=CacheOptionsTest \"-Dsinkron.seed=" + seed + "\"", failed);
         }
     }
 

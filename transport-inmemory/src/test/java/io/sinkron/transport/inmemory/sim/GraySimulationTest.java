@@ -63,8 +63,8 @@ class GraySimulationTest {
                     .duration(Duration.ofSeconds(40))
                     .faults(faults)
                     .replayCommand(
-                            "mvn -B -pl transport-inmemory -am test -Dtest=GraySimulationTest -Dsinkron.first.seed="
-                                    + seed)
+                            "mvn -B -pl transport-inmemory -am test -Dtest=GraySimulationTest \"-Dsinkron.first.seed="
+                                    + seed + "\"")
                     .build()
                     .run();
             synchronized (marks) {

@@ -41,7 +41,7 @@ public final class SeedSweep {
                 .orElseThrow();
         StringBuilder report = new StringBuilder("These seeds failed: " + failures.keySet());
         failures.forEach((seed, failure) -> report.append(String.format(
-                "%n%s%n    mvn -B -pl transport-inmemory -am test -Plong -Dtest='%s' -D%s=%d",
+                "%n%s%n    mvn -B -pl transport-inmemory -am test -Plong \"-Dtest=%s\" \"-D%s=%d\"",
                 failure.toString().lines().findFirst().orElseThrow(), test, REPLAYED, seed)));
         AssertionError all = new AssertionError(report);
         failures.values().forEach(all::addSuppressed);

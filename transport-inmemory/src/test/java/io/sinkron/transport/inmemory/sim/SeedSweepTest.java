@@ -20,8 +20,8 @@ class SeedSweepTest {
         assertEquals(100, runs.get());
         assertEquals(2, failure.getSuppressed().length);
         assertTrue(report.startsWith("These seeds failed: [3, 70]"), report);
-        assertTrue(report.contains("-Dtest='SeedSweepTest#sweep' -Dsinkron.sweep.seed=3"), report);
-        assertTrue(report.endsWith("-Dsinkron.sweep.seed=70"), report);
+        assertTrue(report.contains("\"-Dtest=SeedSweepTest#sweep\" \"-Dsinkron.sweep.seed=3\""), report);
+        assertTrue(report.endsWith("\"-Dsinkron.sweep.seed=70\""), report);
     }
 
     private void sweep() {

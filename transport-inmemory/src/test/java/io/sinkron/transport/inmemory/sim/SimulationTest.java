@@ -234,7 +234,7 @@ class SimulationTest {
         } catch (SimulationFailure failure) {
             System.out.println(failure.getMessage());
             SimulationFailure small = simulation.shrink(failure, SHRINK_RUNS);
-            System.out.println("smaller: " + replayCommand(seed) + " -Dsinkron.faults=" + small.decisions());
+            System.out.println("smaller: " + replayCommand(seed) + " \"-Dsinkron.faults=" + small.decisions() + "\"");
             small.addSuppressed(failure);
             throw small;
         }
@@ -275,6 +275,6 @@ class SimulationTest {
     }
 
     private static String replayCommand(long seed) {
-        return "mvn -B -pl transport-inmemory -am test -Dtest=SimulationTest -Dsinkron.seed=" + seed;
+        return "mvn -B -pl transport-inmemory -am test -Dtest=SimulationTest \"-Dsinkron.seed=" + seed + "\"";
     }
 }
