@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -55,7 +56,7 @@ class CatalogueTest {
                 .computeIfAbsent(catalogue, name -> new TreeMap<>())
                 .computeIfAbsent(id, name -> new Row(new LinkedHashSet<>(), new LinkedHashSet<>()));
         if (text != null) {
-            row.texts().add(text.substring(0, 1).toUpperCase() + text.substring(1));
+            row.texts().add(text.substring(0, 1).toUpperCase(Locale.ROOT) + text.substring(1));
         }
         row.tests().add(test);
     }

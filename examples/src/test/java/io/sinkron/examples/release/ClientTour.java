@@ -50,6 +50,7 @@ final class ClientTour {
                             .getProtectionDomain()
                             .getCodeSource()
                             .getLocation()
+                            .toURI()
                             .getPath());
         }
     }
