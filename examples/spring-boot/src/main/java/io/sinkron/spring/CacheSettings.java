@@ -3,6 +3,7 @@ package io.sinkron.spring;
 import io.sinkron.Bytes;
 import io.sinkron.Codec;
 import io.sinkron.cache.CacheConfig;
+import io.sinkron.cache.Durability;
 import io.sinkron.spring.SinkronProperties.CacheOptions;
 import io.sinkron.spring.cache.CacheSetup;
 import java.time.Duration;
@@ -38,7 +39,7 @@ final class CacheSettings {
     private static final String REDIS = "spring.cache.redis.time-to-live";
     private static final Duration LONGEST_LIFE = Duration.ofMillis(CacheConfig.MAX_TTL_MILLIS);
 
-    /** The feature level from which a cluster bounds caches. */
+    /** The feature level from which a cluster records {@code max-stored-size} and {@code keep-loaded}. */
     private static final int BOUNDED_LEVEL = 3;
 
     private final Namespace namespace;
@@ -58,6 +59,22 @@ final class CacheSettings {
         binder.bind(REDIS, Duration.class).ifBound(this::takeRedis);
         // Fails the start, and not the first call, for a wrong default.
         var unused = config("defaults", BOUNDED_LEVEL);
+        if (defaults != null) {
+            warnIfDiscarded("cache-defaults", defaults, defaults.keepLoaded());
+        }
+        named.forEach((cache, own) -> warnIfDiscarded("caches." + cache, own, option(cache, CacheOptions::keepLoaded)));
+    }
+
+    /** The owner of a write-through cache expects its values to last, which also requires {@code keep-loaded}. */
+    private static void warnIfDiscarded(String at, CacheOptions options, @Nullable Boolean keepLoaded) {
+        if (options.durability() == Durability.WRITE_THROUGH && keepLoaded == null) {
+            LOG.warn(
+                    "sinkron.{} sets durability to write-through, but the cluster still evicts those entries when it"
+                            + " needs space, and discards them after several members were down together. Set"
+                            + " keep-loaded to true there if nothing can reload the values, or to false to turn off"
+                            + " this warning",
+                    at);
+        }
     }
 
     private void takeCaffeine(String spec) {
@@ -151,15 +168,7 @@ final class CacheSettings {
             apply("caches." + cache + ".", Objects.requireNonNull(named.get(cache)), config);
         }
         DataSize bound = option(cache, CacheOptions::maxStoredSize);
-        if (bound != null && level < BOUNDED_LEVEL) {
-            // The cluster would refuse every write of this cache, also the evictions.
-            LOG.warn(
-                    "Cache '{}' opens without its max-stored-size: this node doesn't know yet that the cluster has the"
-                            + " feature level {}. Restart an instance once the cluster is reachable"
-                            + " and all its members are upgraded",
-                    cache,
-                    BOUNDED_LEVEL);
-        } else {
+        if (bound != null && isSupported("max-stored-size", cache, level)) {
             CacheOptions own = named.get(cache);
             String at = own != null && own.maxStoredSize() != null ? "caches." + cache : "cache-defaults";
             Property.set(
@@ -167,7 +176,25 @@ final class CacheSettings {
                     bound,
                     size -> config.maxStoredBytes(size.toBytes()).build());
         }
+        Boolean isKept = option(cache, CacheOptions::keepLoaded);
+        if (isKept != null && isSupported("keep-loaded", cache, level)) {
+            config.keepLoaded(isKept);
+        }
         return config.build();
+    }
+
+    /** A cluster below the level would refuse every write of a cache with such an option, also the evictions. */
+    private static boolean isSupported(String option, String cache, int level) {
+        if (level < BOUNDED_LEVEL) {
+            LOG.warn(
+                    "Cache '{}' opens without its {}: this node doesn't know yet that the cluster has the"
+                            + " feature level {}. Restart an instance once the cluster is reachable"
+                            + " and all its members are upgraded",
+                    cache,
+                    option,
+                    BOUNDED_LEVEL);
+        }
+        return level >= BOUNDED_LEVEL;
     }
 
     private static void apply(String at, CacheOptions options, CacheConfig.Builder<String, Bytes> config) {

@@ -1,21 +1,29 @@
 package io.sinkron.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Codec;
+import io.sinkron.FreePorts;
 import io.sinkron.Sinkron;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.release.Archives;
 import io.sinkron.release.Baselines;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,6 +33,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 
@@ -126,6 +135,7 @@ class CacheSettingsTest {
                         StoredEntries.Catalog.class,
                         "sinkron.data-directory=" + directory,
                         "sinkron.upgrade-delay=1h",
+                        "sinkron.caches.products.keep-loaded=true",
                         "sinkron.caches.products.max-stored-size=1MB")) {
             assertEquals(2, app.getBean(Sinkron.class).cluster().status().level());
             StoredEntries.Catalog catalog = app.getBean(StoredEntries.Catalog.class);
@@ -133,6 +143,90 @@ class CacheSettingsTest {
             assertEquals(catalog.product("apple"), catalog.product("apple"));
             assertEquals(List.of("product apple"), catalog.loads());
             assertEquals(1, logs.with("WARN", "max-stored-size").size(), logs::toString);
+            assertEquals(1, logs.with("WARN", "without its keep-loaded").size(), logs::toString);
+        }
+    }
+
+    @Test
+    void keepLoadedIsUnsetByDefaultAndComesFromTheNearestPlace() {
+        assertEquals(Optional.empty(), settings().config("any", 3).keepLoaded());
+        CacheSettings settings =
+                settings("sinkron.cache-defaults.keep-loaded=true", "sinkron.caches.own.keep-loaded=false");
+        assertEquals(Optional.of(true), settings.config("other", 3).keepLoaded());
+        assertEquals(Optional.of(false), settings.config("own", 3).keepLoaded());
+    }
+
+    @Test
+    void writeThroughWithoutKeepLoadedIsWarnedOfOnce() {
+        try (Logs logs = new Logs()) {
+            CacheSettings settings = settings(
+                    "sinkron.caches.unset.durability=write-through",
+                    "sinkron.caches.kept.durability=write-through",
+                    "sinkron.caches.kept.keep-loaded=true",
+                    "sinkron.caches.reloaded.durability=write-through",
+                    "sinkron.caches.reloaded.keep-loaded=false",
+                    "sinkron.caches.plain.time-to-live=1h");
+            settings.names().forEach(name -> settings.setup(name, 3));
+            settings("sinkron.caches.own.durability=write-through", "sinkron.cache-defaults.keep-loaded=true");
+            assertEquals(1, logs.with("WARN", "keep-loaded").size(), logs::toString);
+            assertEquals(1, logs.with("WARN", "sinkron.caches.unset ").size(), logs::toString);
+
+            settings("sinkron.cache-defaults.durability=write-through", "sinkron.caches.plain.time-to-live=1h");
+            assertEquals(2, logs.with("WARN", "keep-loaded").size(), logs::toString);
+            assertEquals(1, logs.with("WARN", "sinkron.cache-defaults ").size(), logs::toString);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void onlyKeptEntriesSurviveACrashOfAllMembers(@TempDir Path directory) throws Exception {
+        Function<Sinkron, ConfigurableApplicationContext> start = node -> Apps.start(
+                node,
+                Search.class,
+                "sinkron.cache-defaults.durability=write-through",
+                "sinkron.cache-defaults.time-to-live=1d",
+                "sinkron.caches.revoked.keep-loaded=true");
+        List<String> caches = List.of("revoked", "plain");
+        withMembers(directory, node -> {
+            try (var app = start.apply(node)) {
+                caches.forEach(
+                        name -> app.getBean(CacheManager.class).getCache(name).put("token", name));
+            }
+        });
+        withMembers(directory, node -> {
+            try (var app = start.apply(node)) {
+                CacheManager manager = app.getBean(CacheManager.class);
+                assertEquals("revoked", manager.getCache("revoked").get("token", String.class));
+                assertNull(manager.getCache("plain").get("token", String.class));
+            }
+        });
+    }
+
+    /** Starts three members, passes a client of theirs to the code, and then crashes them. */
+    private static void withMembers(Path directory, Consumer<Sinkron> code) throws IOException {
+        Map<String, String> addresses = new TreeMap<>();
+        for (String name : List.of("n1", "n2", "n3")) {
+            addresses.put(name, "127.0.0.1:" + FreePorts.next());
+        }
+        List<Sinkron> members = new ArrayList<>();
+        try {
+            for (String name : addresses.keySet()) {
+                members.add(Sinkron.builder()
+                        .node(name)
+                        .members(addresses)
+                        .dataDirectory(directory.resolve(name))
+                        .logSegmentBytes(1 << 20)
+                        .start());
+            }
+            members.forEach(member -> member.awaitReady(Duration.ofMinutes(1)));
+            try (Sinkron client = Sinkron.client()
+                    .servers(String.join(",", addresses.values()))
+                    .start()) {
+                client.awaitReady(Duration.ofMinutes(1));
+                code.accept(client);
+            }
+        } finally {
+            members.forEach(Sinkron::halt);
         }
     }
 
