@@ -39,19 +39,18 @@ final class LatestSends {
     }
 
     /**
-     * Starts a send, and returns the application's future, which completes with the message's id.
+     * Starts a send, and returns its operation, which ends with the message's id.
      *
      * @param message a message whose group is the key, and whose delay is the quiet time
      */
-    CompletableFuture<String> send(String queue, NewMessage message, Duration timeout) {
+    Operation<String> send(String queue, NewMessage message, Duration timeout) {
         Operation<String> call = calls.<String>begin(timeout).about(CallSubject.send(queue));
         LatestSend send = new LatestSend(calls, queue, message, call);
         if (refusedUntilNanos - now() > 0) {
-            return call.endWith(send.withLine()).future();
+            return call.endWith(send.withLine());
         }
         boolean hasLevel = calls.port().status().level() >= NeededLevel.SEND_LATEST.level();
-        return call.endWith(send.asVersion(order).thenCompose(answer -> answered(send, answer, hasLevel)))
-                .future();
+        return call.endWith(send.asVersion(order).thenCompose(answer -> answered(send, answer, hasLevel)));
     }
 
     /**

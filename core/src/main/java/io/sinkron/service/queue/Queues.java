@@ -63,6 +63,7 @@ public final class Queues implements QueueService, ClientQueues {
     private final Calls calls;
     private final Supplier<Ring> ring;
     private final LatestSends latest;
+    private final OpenSends openSends = new OpenSends();
     private volatile SendObserver observer;
 
     /** @param ring of the present view */
@@ -128,6 +129,11 @@ public final class Queues implements QueueService, ClientQueues {
         observer = Objects.requireNonNull(newObserver, "observer");
     }
 
+    /** Returns the count of this node's sends, for its stop. */
+    public OpenSends openSends() {
+        return openSends;
+    }
+
     ObservedSend beginSend(String queue) {
         return ObservedSend.begin(observer, queue);
     }
@@ -169,15 +175,15 @@ public final class Queues implements QueueService, ClientQueues {
                 .map(key -> new QueueOp.Remember(key, Calls.fingerprint("enqueue", queue, describe(messages))))
                 .orElse(QueueOp.Remember.BY_NONCE);
         QueueOp operation = new QueueOp.Enqueue(messages, Optional.of(remember), Sends.nonce(calls));
-        return calls.call(
-                to(queue, new QueueRequest.Operate(operation)),
-                options,
-                answer -> result.apply(Sends.stored(answer, messages)));
+        return openSends.future(calls.<T>begin(options)
+                .endWith(
+                        to(queue, new QueueRequest.Operate(operation)),
+                        answer -> result.apply(Sends.stored(answer, messages))));
     }
 
     /** @param message has the key as its group, and the quiet time as its delay */
     CompletableFuture<String> sendLatest(String queue, NewMessage message, Duration timeout) {
-        return latest.send(queue, message, timeout);
+        return openSends.future(latest.send(queue, message, timeout));
     }
 
     private static String describe(List<NewMessage> messages) {

@@ -1,0 +1,47 @@
+package io.sinkron.service.queue;
+
+import io.sinkron.IndeterminateException;
+import io.sinkron.UnavailableException;
+import io.sinkron.runtime.Failures;
+import io.sinkron.service.Operation;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Counts the sends that are open when a node begins to stop, and that the cluster doesn't confirm. A program that
+ * closes its node without waiting for their futures would not learn of them otherwise. Thread-safe.
+ */
+@NullMarked
+public final class OpenSends {
+    private final AtomicInteger unconfirmed = new AtomicInteger();
+    private volatile boolean isStopping;
+
+    /** Follows a send, and returns the application's side of it. */
+    <T> CompletableFuture<T> future(Operation<T> send) {
+        CompletableFuture<T> future = send.future();
+        if (!isStopping) {
+            unconfirmed.incrementAndGet();
+            var unused = send.end().handle((sent, failure) -> {
+                boolean isDropped = isStopping && failure != null && isOutage(Failures.cause(failure));
+                return isDropped ? 0 : unconfirmed.decrementAndGet();
+            });
+        }
+        return future;
+    }
+
+    /** A cancelled send, or one that its queue refuses, would have failed at a running node too. */
+    private static boolean isOutage(Throwable failure) {
+        return failure instanceof UnavailableException || failure instanceof IndeterminateException;
+    }
+
+    /** Notes that the node begins to stop. */
+    public void stopping() {
+        isStopping = true;
+    }
+
+    /** Returns how many of the sends that were open at {@link #stopping} have failed, or are still open. */
+    public int unconfirmed() {
+        return unconfirmed.get();
+    }
+}
