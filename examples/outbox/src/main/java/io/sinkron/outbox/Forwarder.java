@@ -23,9 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves waiting rows to their queues. A <i>pass</i> visits the queues in the order of their names, and sends one batch
- * to each, so a full or busy queue doesn't hold up the others. A <i>step</i> is the part of a pass that fits into one
- * page of the table. No connection is held while the cluster is asked. One thread makes all steps.
+ * Sends the waiting rows of the outbox table to their queues. A <i>pass</i> visits the queues in the order of their
+ * names, and sends one batch to each, so a full or busy queue doesn't hold up the others. A <i>step</i> is the part of
+ * a pass that handles at most one page of rows. No database connection is held during a call to the cluster. All steps
+ * run on the relay's thread.
  */
 @NullMarked
 final class Forwarder {
@@ -35,7 +36,7 @@ final class Forwarder {
     private static final int MAX_STEP_QUEUES = 32;
     private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
-    /** Stores all messages or none. */
+    /** Sends a batch to a queue, which stores either all of the messages or none. */
     interface Sender {
         CompletableFuture<?> send(String queue, List<Message<Bytes>> messages);
     }
@@ -47,7 +48,10 @@ final class Forwarder {
 
     private record Batch(List<RowRef> refs, List<Message<Bytes>> messages) {}
 
-    /** Slows the sends to a queue that has refused one. It is dropped when the queue has no waiting rows. */
+    /**
+     * Limits the batch size and the retry rate of a queue after a send to it has failed. The throttle is dropped when
+     * the queue has no waiting rows.
+     */
     private static final class Throttle {
         final Timer nextAttempt = new Timer();
         final Timer nextWarning = new Timer();
@@ -87,7 +91,7 @@ final class Forwarder {
         return expired.get();
     }
 
-    /** Lets the next step begin a pass, which then sees every row that has been committed so far. */
+    /** Makes the next step begin a new pass, which then sees every row that has been committed so far. */
     void rewind() {
         cursor = "";
     }
@@ -96,7 +100,7 @@ final class Forwarder {
         return step(() -> true);
     }
 
-    /** Makes a step, and returns whether the next one should follow immediately. */
+    /** Runs one step, and returns whether the next step should follow without a pause. */
     boolean step(Permit permit) throws SQLException {
         if (cursor.isEmpty()) {
             throttles.values().removeIf(throttle -> throttle.lastPass != pass);
@@ -125,7 +129,8 @@ final class Forwarder {
                 page.stream().collect(Collectors.groupingBy(RowRef::queue, LinkedHashMap::new, Collectors.toList()));
         boolean isLastPage = page.size() < OutboxTable.PAGE;
         if (!isLastPage && byQueue.size() > 1) {
-            // The page may end within its last queue, which gets a whole batch in the next step instead.
+            // The page may contain only some rows of its last queue. Leave that queue to the next step, which can then
+            // send it a whole batch.
             byQueue.remove(page.get(page.size() - 1).queue());
         }
         List<RowRef> chosen = new ArrayList<>();
@@ -217,8 +222,9 @@ final class Forwarder {
     private void onFailure(String queue, List<RowRef> batch, RuntimeException failure) throws SQLException {
         Throttle throttle = throttles.computeIfAbsent(queue, name -> new Throttle());
         throttle.lastPass = pass;
-        // One bad row fails its whole batch, and a batch may exceed the queue's bounds or a slow link's timeout.
-        // An overloaded node admits few calls of any size, so smaller batches would only starve the relay.
+        // Halve the batch, because one bad row fails its whole batch, and a batch may be too large for the queue's
+        // bounds or for a slow link. Overload is the exception: an overloaded node limits the number of calls and not
+        // their size, so smaller batches would only reduce the throughput.
         if (!Failures.isOverload(failure)) {
             throttle.maxRows = Math.max(1, batch.size() / 2);
         }
@@ -237,7 +243,10 @@ final class Forwarder {
         }
     }
 
-    /** Whether the messages themselves are at fault. A missing right concerns all rows, so they keep their order. */
+    /**
+     * Returns whether a send has failed because of the messages themselves. A missing access right doesn't count: it
+     * affects all rows of the queue alike, so they keep waiting in their order, and are not marked as failed.
+     */
     private static boolean isInvalid(RuntimeException failure) {
         return (failure instanceof BadRequestException bad && !bad.field().equals(Rights.FIELD))
                 || (failure instanceof QueueFullException full && !full.isRetryable());

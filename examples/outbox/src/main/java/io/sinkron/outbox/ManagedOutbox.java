@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the Spring Boot starter's inserts to its relay: a commit wakes the relay, and a sample of the inserts checks
- * that some relay of this process reads their table. Not for applications. Thread-safe.
+ * Connects the Spring Boot starter's outbox inserts to its {@linkplain OutboxRelay relay}. It wakes the relay after a
+ * commit. For a sample of the inserts, it also checks that some relay of this process reads the table that was written,
+ * and warns otherwise. Applications should not use this class. Thread-safe.
  *
  * @hidden
  */
@@ -26,7 +27,7 @@ public final class ManagedOutbox {
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
     private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
-    /** Further URLs share one sampler. */
+    /** The maximum number of JDBC URLs that get their own {@link Sampler}. All further URLs share one. */
     private static final int MAX_URLS = 1_000;
 
     private final DataSource database;
@@ -34,8 +35,9 @@ public final class ManagedOutbox {
     private volatile @Nullable OutboxRelay relay;
 
     /**
-     * Chooses the inserts to check among those with one JDBC URL. A connection's schema can change at any time, and only
-     * a round trip reveals it. So it checks inserts 1, 2, 4, 8 and so on, and otherwise one in ten seconds.
+     * Chooses which inserts through one JDBC URL are checked for a relay that reads their table. A connection's schema
+     * can change at any time, but looking it up costs a round trip. So only the inserts 1, 2, 4, 8 and so on are
+     * checked, and otherwise one every ten seconds.
      */
     private static final class Sampler {
         private final Timer nextCheck = new Timer();
@@ -94,7 +96,8 @@ public final class ManagedOutbox {
     public void addAll(Connection transaction, List<OutboxMessage> messages) throws SQLException {
         Sampler sampler = samplerOf(Location.urlOf(transaction));
         Dialect dialect = Dialect.find(transaction);
-        // After a failed insert, PostgreSQL would refuse this query.
+        // Look up the location before the insert, because PostgreSQL refuses all queries in a transaction after a
+        // statement has failed.
         Location location = dialect != null && sampler.takesNext() ? Location.of(transaction, dialect) : null;
         try {
             Outbox.addAll(transaction, messages);
