@@ -17,8 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps an instance from using a cache that the cluster can't serve, and makes up for the evictions that failed
- * meanwhile. The cache is used again only after that. Thread-safe.
+ * Tracks the outages of one Spring cache. After a call has failed because of an outage, this instance bypasses the
+ * cache, and remembers the keys whose eviction has failed (the <i>missed</i> keys). A background <i>recovery</i> sends
+ * a test request (the <i>probe</i>) until it succeeds, and then repeats those evictions. Only after that is the cache
+ * read again, because until then it may contain outdated values. Thread-safe.
  */
 @NullMarked
 final class CacheOutage {
@@ -37,13 +39,13 @@ final class CacheOutage {
     private final Supplier<CompletableFuture<?>> probe;
     private final Function<@Nullable String, CompletableFuture<?>> eviction;
 
-    /** Null stands for all keys. */
+    /** The keys whose evictions must be repeated. A null element means that the whole cache must be cleared. */
     private final Set<@Nullable String> missed = new HashSet<>();
 
     /** Whether a call has failed, and no probe has succeeded since. */
     private volatile boolean hasFailed;
 
-    /** Whether the recovery runs. */
+    /** Whether a recovery is in progress: true from the first failure until all missed evictions have been repeated. */
     private volatile boolean isBehind;
 
     /** Whether the present outage has been logged. */
@@ -52,9 +54,11 @@ final class CacheOutage {
     private long nextWarningNanos = System.nanoTime();
 
     /**
+     * Creates the tracker for one cache.
+     *
      * @param timer runs a task after a delay
-     * @param probe succeeds if the cluster serves the cache
-     * @param eviction removes a key, or all keys for null
+     * @param probe makes a test request, which succeeds if the cluster serves the cache
+     * @param eviction removes a key, or all keys if its argument is null
      */
     CacheOutage(
             Sinkron node,
@@ -82,7 +86,7 @@ final class CacheOutage {
         return isBehind;
     }
 
-    /** Returns whether calls shouldn't even try the cluster. */
+    /** Returns whether calls should skip the cluster, because it is optional and appears to be unavailable. */
     boolean isAway() {
         return !isRequired && (hasFailed || !node.cluster().isReady(ServiceKind.CACHES));
     }
@@ -96,7 +100,10 @@ final class CacheOutage {
         }
     }
 
-    /** Under overload, outages can begin and end several times a second. */
+    /**
+     * Logs the current outage, but at most one outage a minute, because under overload they can begin and end several
+     * times a second.
+     */
     private synchronized void warnIfDue() {
         if (!isLogged && System.nanoTime() - nextWarningNanos >= 0) {
             isLogged = true;
@@ -107,7 +114,7 @@ final class CacheOutage {
         }
     }
 
-    /** Notes a key whose eviction may have had no effect; null for all keys. */
+    /** Remembers a key whose eviction may have failed, so that the recovery repeats it. Null means all keys. */
     synchronized void missed(@Nullable String key) {
         if (!missed.contains(null)) {
             missed.add(key);
@@ -136,7 +143,8 @@ final class CacheOutage {
     private CompletableFuture<?> makeUp() {
         List<@Nullable String> keys;
         synchronized (this) {
-            // Later evictions go to the cluster again, or a steady flow of them would keep this from ending.
+            // Let new evictions go directly to the cluster again. If they kept being added to the missed keys, a steady
+            // flow of them would keep the recovery from ever ending.
             hasFailed = false;
             keys = new ArrayList<>(missed);
             missed.clear();

@@ -16,23 +16,29 @@ import org.springframework.util.Assert;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * A codec of Jackson 2 or 3 that knows whether its decoding is <i>pure</i>: whether the result depends on nothing but
- * the bytes. Only then can a {@link Template} replace it. An application's own deserializer may depend on the caller,
- * for example if it masks a field for some users.
+ * A codec for Jackson 2 or 3 that can determine whether its decoding is <i>pure</i>, which means that the result
+ * depends only on the bytes. Only then may a cache hit copy a {@link Template} instead of decoding the value again. An
+ * application's own deserializer may depend on the caller, for example if it masks a field for some users.
  *
  * <p>Annotations, mix-ins and modules can all add such code, and Jackson has no API that lists it. This class therefore
- * follows the fields of the deserializers that Jackson has built for the type. If they can't be read, the decoding
- * counts as impure. Thread-safe.
+ * inspects, by reflection, the deserializers that Jackson has built for the type. If their fields can't be read, the
+ * decoding counts as impure. Thread-safe.
  */
 @NullMarked
 public final class JacksonCodec<T> implements Codec<T> {
     private static final Pattern JACKSON = Pattern.compile("^(com\\.fasterxml|tools)\\.jackson\\.");
 
-    /** The classes that refer to further deserializers, or to the members that those call. */
+    /**
+     * Matches the Jackson classes whose fields are inspected, because they lead to further deserializers, or to the
+     * constructors and methods that a deserializer calls.
+     */
     private static final Pattern FOLLOWED =
             Pattern.compile("\\.deser\\.|Deserializer$|\\.Annotated(Method|Constructor)$|\\.LinkedNode$");
 
-    /** Subtypes find their deserializers only while they are read. Injected values and ids come from elsewhere. */
+    /**
+     * Matches the Jackson classes that make a decoding impure. With polymorphic types, the deserializer is chosen only
+     * during the read, so it can't be inspected. Injected values and object ids may come from outside the bytes.
+     */
     private static final Pattern REFUSED = Pattern.compile("\\.TypeDeserializer$|\\.ObjectIdReader$|Inject");
 
     private final Conversion<T, byte[]> encoder;

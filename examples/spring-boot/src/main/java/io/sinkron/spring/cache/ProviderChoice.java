@@ -39,7 +39,10 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
     private static final String MANAGER = "cacheManager";
     private static final String REDIS = "spring.data.redis.";
 
-    /** Sinkron's caches read these properties of other providers, so they don't speak for either side. */
+    /**
+     * Properties of other providers that Sinkron's caches also read. Setting them doesn't show which provider the
+     * application wants, so they are ignored in the choice.
+     */
     private static final Set<String> READ_BY_SINKRON =
             Set.of(letters("spring.cache.caffeine.spec"), letters("spring.cache.redis.time-to-live"));
 
@@ -53,9 +56,11 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
     private record Replaced(String name, boolean isShared, List<String> settings) {}
 
     /**
-     * @param starter the configuration class that makes the node from the properties
+     * Creates the post-processor.
+     *
+     * @param starter the configuration class that creates the node from the properties
      * @param customizer the type of the beans that change the node's builder
-     * @param ownBeans the beans that are of no use without Sinkron's cache manager
+     * @param ownBeans the names of the starter's beans that are removed if Spring Boot's provider stays
      */
     public ProviderChoice(
             ConfigurableApplicationContext context, Class<?> starter, Class<?> customizer, List<String> ownBeans) {
@@ -95,11 +100,15 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
             provider.installBesideSinkron(registry);
         }
         registry.registerBeanDefinition(MANAGER, own);
-        // The start may fail before any manager exists, if a bean injects that of the replaced provider.
+        // Log the choice already here. If a bean injects the cache manager of the replaced provider, the startup may
+        // fail before any manager is created.
         announce(!mayHaveCluster());
     }
 
-    /** Gives an application whose starter is switched off the provider's beans that it has with the starter. */
+    /**
+     * Registers the beans of Spring Boot's cache provider that also exist beside Sinkron's cache manager. It is called
+     * when the starter is switched off, so that the application can still inject those beans.
+     */
     public static void keepOtherBeans(ConfigurableApplicationContext context, BeanDefinitionRegistry registry) {
         BeanDefinition manager = registry.getBeanDefinition(MANAGER);
         registry.removeBeanDefinition(MANAGER);
@@ -107,7 +116,10 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
         registry.registerBeanDefinition(MANAGER, manager);
     }
 
-    /** Warns if a manager of the application has left no choice, although the application may expect Sinkron's caches. */
+    /**
+     * Warns if the application's own {@code CacheManager} bean has disabled Sinkron's caches, although the
+     * configuration suggests that the application expects them.
+     */
     public void warnOfOwnManager() {
         ConfigurableListableBeanFactory beans = context.getBeanFactory();
         List<String> managers = List.of(beans.getBeanNamesForType(CacheManager.class, true, false));
@@ -157,11 +169,12 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
     }
 
     /**
-     * Returns the beans and properties that connect a shared provider to its servers.
+     * Returns the beans and properties that connect a provider such as Redis to its servers. They are evidence that the
+     * application wants to keep that provider.
      *
-     * <p>An address that only repeats Spring Boot's default says no more about Redis than the class path does. And an
-     * application whose values aren't serializable uses its Redis for something else, because Spring Boot's cache for
-     * Redis would fail each of its calls.
+     * <p>An address that equals Spring Boot's default is no such evidence. Neither is any Redis connection if some
+     * cached type isn't serializable: Spring Boot's Redis cache would fail for that type, so the application must be
+     * using Redis for something else.
      */
     private List<String> connection(BootProvider provider) {
         List<String> reasons = new ArrayList<>();
@@ -205,7 +218,8 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
     }
 
     /**
-     * Corrects the line about a shared provider if the application's beans turn out to make no cluster.
+     * Logs the choice again, as a warning, if Sinkron has replaced a provider that shares entries between instances,
+     * and the node has turned out to run alone. The first log message assumed that the node would have a cluster.
      *
      * @param isAlone whether the node is a cluster of its own
      */
@@ -215,7 +229,7 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
         }
     }
 
-    /** Logs the line that tells which provider Sinkron's caches replace. */
+    /** Logs which provider Sinkron's caches replace, as a warning if the application loses sharing or settings. */
     private void announce(boolean isAlone) {
         if (replaced == null) {
             LOG.info("Sinkron provides Spring's caches. Spring Boot would have chosen no provider");
@@ -240,7 +254,10 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
         }
     }
 
-    /** Returns a handler that lets Spring Boot bind its cache properties beside {@code spring.cache.type=sinkron}. */
+    /**
+     * Returns a handler that ignores the failure to bind {@code spring.cache.type}. Spring Boot's enum has no value
+     * {@code sinkron}, so its other cache properties couldn't be bound otherwise.
+     */
     public static BindHandler ignoringType(BindHandler handler) {
         ConfigurationPropertyName type = ConfigurationPropertyName.of(BootProvider.TYPE);
         return new AbstractBindHandler(handler) {

@@ -23,19 +23,20 @@ import org.slf4j.LoggerFactory;
 import org.springframework.cache.Cache;
 
 /**
- * What one reactive transaction has loaded, put and evicted in one cache. Spring reads the cache before the
- * subscription tells which transaction is calling. So these writes can't be held back as {@link PendingWrites} are.
- * They act immediately, and the end of the transaction corrects them:
+ * Tracks what one reactive transaction has loaded, put and evicted in one cache. Spring reads the cache before the
+ * result is subscribed to, when the calling transaction is not yet known. These writes therefore can't be deferred like
+ * {@link PendingWrites}. They take effect immediately, and are corrected when the transaction ends:
  *
  * <ul>
  * <li>Evictions are repeated, because other callers may have loaded the old data again.
- * <li>A rollback also evicts the keys that were put, and those that were loaded unless the transaction is read-only.
- * <li>A committed put stays if its entry still has the value, and is evicted otherwise. It is written again after a
- *     clear. So is a local value, because other instances may have loaded old objects under its token.
+ * <li>A rollback also evicts the keys that were put and, unless the transaction is read-only, those that were loaded.
+ * <li>After a commit, a put stays if its entry still has the value, and is evicted otherwise. It is written again if
+ *     the cache must be cleared. A {@linkplain LocalObjects local value} is also written again, because other instances
+ *     may have loaded old objects that its entry would keep valid.
  * </ul>
  *
- * <p>It keeps as many keys of each kind as the cache's {@code maxEntries}, and at least 16,384. If it would have to
- * evict further ones, it clears the cache. Thread-safe.
+ * <p>For each kind of write, it remembers up to {@code maxEntries} keys, or 16,384 if that is more. If it would have to
+ * evict keys that it couldn't remember, it clears the whole cache. Thread-safe.
  */
 @NullMarked
 final class ReactiveWrites implements ReactiveTransaction.Participant {
@@ -51,7 +52,7 @@ final class ReactiveWrites implements ReactiveTransaction.Participant {
     private boolean hasUnlistedPuts;
     private volatile boolean isCleared;
 
-    /** Completes at the first failure of the corrections. */
+    /** Completes as soon as any cache call at the end of the transaction fails. */
     private final CompletableFuture<Boolean> failed = new CompletableFuture<>();
 
     private record Put(CacheKey key, ValueType type, Encoded value) {}
@@ -78,7 +79,7 @@ final class ReactiveWrites implements ReactiveTransaction.Participant {
         }
     }
 
-    /** Notes the eviction of a key, or of all keys for null. */
+    /** Remembers the eviction of a key, or of all keys if the key is null. */
     synchronized void evict(@Nullable String key) {
         if (key == null) {
             puts.clear();
@@ -109,7 +110,10 @@ final class ReactiveWrites implements ReactiveTransaction.Participant {
         loads.clear();
     }
 
-    /** An entry shows the changes of others before the commit, and the {@link EvictionLog} shows the later ones. */
+    /**
+     * Finds out whether other callers have changed the keys that the transaction has put. Changes before the commit are
+     * found by reading each entry, and later ones through the {@link EvictionLog}.
+     */
     @Override
     public CompletableFuture<?> prepare(long commitNanos) {
         return forEach(puts.values(), this::check)
@@ -122,7 +126,10 @@ final class ReactiveWrites implements ReactiveTransaction.Participant {
                                 .thenAccept(done -> prepared.put(put.key(), done))));
     }
 
-    /** Leaves a put in the table only if it must be written again. */
+    /**
+     * Compares a put with its key's current entry, and leaves it in {@link #puts} only if it must be written again. If
+     * another caller has changed the entry, the put is replaced by an eviction.
+     */
     private CompletableFuture<?> check(Put put) {
         String key = put.key().text();
         return store.readAsync(key).thenAccept(entry -> {
@@ -150,7 +157,8 @@ final class ReactiveWrites implements ReactiveTransaction.Participant {
     @Override
     public CompletableFuture<?> end() {
         if (failed.isDone()) {
-            // A put that wasn't checked may have been evicted since.
+            // After a failure, some puts may be unchecked, and another caller may have evicted their keys. Without a
+            // prepared result, each remaining put evicts its key instead of writing the value.
             prepared.clear();
         }
         return CompletableFuture.allOf(
@@ -161,7 +169,10 @@ final class ReactiveWrites implements ReactiveTransaction.Participant {
                                 put.key(), put.value(), prepared.getOrDefault(put.key(), Prepared.FAILED), false)));
     }
 
-    /** Runs some steps side by side. After a failure none waits, or an outage would cost a timeout for each few keys. */
+    /**
+     * Runs an asynchronous step for each item, with a limited number in flight. After a failure, all remaining steps
+     * start at once, because an outage would otherwise cost one timeout for each group of keys.
+     */
     private <T> CompletableFuture<?> forEach(Collection<T> items, Function<T, CompletableFuture<?>> step) {
         List<CompletableFuture<?>> calls = new ArrayList<>();
         for (T item : items) {
@@ -177,7 +188,10 @@ final class ReactiveWrites implements ReactiveTransaction.Participant {
         return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new));
     }
 
-    /** An error would make the caller repeat work that is committed. The store repeats the evictions that it misses. */
+    /**
+     * Logs the first failure, and always returns true. The failure isn't passed on, because the caller might then
+     * repeat work that is already committed. The store retries failed evictions by itself.
+     */
     private boolean report(Throwable failure) {
         if (failed.complete(true)) {
             LOG.error(
