@@ -14,8 +14,9 @@ import org.springframework.core.io.Resource;
 import org.springframework.core.io.support.PropertiesLoaderUtils;
 
 /**
- * Warns if the application's Sinkron artifacts have different versions. It reads the Maven metadata of their jars, which
- * every release has, and uses none of their classes, which may fail to link.
+ * Warns if the application's Sinkron artifacts have different versions. It reads the versions from the Maven metadata
+ * in the jars, which every release has. It uses no class of those artifacts, because classes of mixed versions may fail
+ * to link.
  */
 @NullMarked
 final class ArtifactVersions {

@@ -18,11 +18,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The send of a message whose transaction has committed, so that the application can't repeat it. Its timeout is long,
- * because overload refuses the calls with short ones first. The committing thread takes its steps for as long as it
- * waits, which keeps the send in that thread's trace. A send that waits in the background takes later ones along, so
- * that the backlog of an outage needs few round trips. Only {@link #giveUp} and {@link #takeAlong} may be called
- * concurrently.
+ * Sends one message after its transaction has committed, when the application can't repeat the send any more. The
+ * timeout is long, because an overloaded node refuses calls with short timeouts first.
+ *
+ * <p>A send is a series of <i>steps</i>, each of which is an attempt or a wait. The committing thread runs the steps in
+ * {@link #runFor}, which keeps the send in that thread's trace. If the send takes too long, it continues in the
+ * background. There, later sends to the same queue can join its <i>batch</i>, so that the backlog of an outage needs
+ * few round trips. Only {@link #giveUp} and {@link #takeAlong} may be called concurrently.
  */
 @NullMarked
 final class CommittedSend {
@@ -33,7 +35,7 @@ final class CommittedSend {
     private static final int MAX_BATCH = 200;
     private static final long MAX_BATCH_BYTES = 1 << 20;
 
-    /** An estimate of the futures and table entries of one message. */
+    /** The estimated heap size of the futures and map entries that track one pending send. */
     private static final int SEND_BYTES = 2_048;
 
     /** Completes when the message is stored, or has been reported as lost. */
@@ -43,19 +45,19 @@ final class CommittedSend {
     private final Message<Bytes> message;
     private final long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
 
-    /** An attempt, or the wait before the next one. */
+    /** The current step: an attempt to send, or the wait before the next attempt. */
     private CompletableFuture<?> step;
 
-    /** This send and those that it takes along, in order. It grows only until the first step. */
+    /** This send, followed by the later sends that have joined it. None can join after {@link #next} was called. */
     private final List<CommittedSend> batch = new ArrayList<>(List.of(this));
 
-    /** The sends that the step attempts; empty for a wait. */
+    /** The sends whose messages the current step is sending; empty if that step is a wait. */
     private List<CommittedSend> attempted = List.of();
 
     private volatile boolean hasBegun;
     private int mostAtOnce = MAX_BATCH;
 
-    /** Creates a send that may begin when {@code turn} completes. */
+    /** Creates a send that makes its first attempt only after the future {@code turn} has completed. */
     CommittedSend(MessageQueue<Bytes> queue, Message<Bytes> message, CompletableFuture<?> turn) {
         this.queue = queue;
         this.message = message;
@@ -68,14 +70,17 @@ final class CommittedSend {
                 + 2L * (message.value().size() + message.headers().toString().length());
     }
 
-    /** Makes a send that hasn't begun wait for this as well. */
+    /** Makes the first attempt also wait for the given future. Does nothing if this send has already begun. */
     synchronized void follow(CompletableFuture<?> turn) {
         if (!hasBegun) {
             step = CompletableFuture.allOf(step, turn);
         }
     }
 
-    /** Takes over a later send of the same queue, unless one of the two has begun or there is no room. */
+    /**
+     * Adds a later send to the same queue to this send's batch. Returns false if either send has begun, or if the batch
+     * is full.
+     */
     synchronized boolean takeAlong(CommittedSend later) {
         return !hasBegun
                 && !later.hasBegun
@@ -84,7 +89,7 @@ final class CommittedSend {
                 && batch.add(later);
     }
 
-    /** Closes the batch, and returns its sends that come next. */
+    /** Closes the batch to further sends, and returns the unfinished sends that the next attempt should include. */
     private synchronized List<CommittedSend> next() {
         hasBegun = true;
         return batch.stream()
@@ -93,7 +98,10 @@ final class CommittedSend {
                 .toList();
     }
 
-    /** Sends on this thread, and returns whether the send has ended in time. An interrupt changes nothing. */
+    /**
+     * Runs steps on this thread for at most the given time, and returns whether the send has ended. An interrupt
+     * doesn't end the wait.
+     */
     boolean runFor(Duration longest) {
         long endNanos = System.nanoTime() + longest.toNanos();
         while (!ended.isDone() && awaitStep(endNanos - System.nanoTime())) {
@@ -108,7 +116,7 @@ final class CommittedSend {
                 : SystemPlatform.shared().awaitUninterruptibly(step, nanos);
     }
 
-    /** Takes the remaining steps without this thread, and without the application's executor. */
+    /** Runs the remaining steps asynchronously, using neither the calling thread nor the application's executor. */
     void runInBackground() {
         Runnable next = () -> SystemPlatform.runLater(Duration.ZERO, () -> {
             if (!next().isEmpty()) {
@@ -136,7 +144,8 @@ final class CommittedSend {
             if (Failures.isOverload(failed)) {
                 step = SystemPlatform.completeAfter(PAUSE, new CompletableFuture<>(), true);
             } else if (attempted.size() > 1 && !(failed instanceof IndeterminateException)) {
-                // A batch is refused as a whole, although the queue may accept some of its messages.
+                // Retry with half the batch. The queue refuses a batch as a whole, even if it would accept some of the
+                // messages.
                 mostAtOnce = attempted.size() / 2;
             } else {
                 attempted.forEach(send -> send.giveUp(String.valueOf(failed.getMessage())));

@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Applies the settings of one queue from the properties. */
+/** Applies the settings in {@code sinkron.queues} to one queue. */
 @NullMarked
 final class QueueConfigurer {
     private static final Logger LOG = LoggerFactory.getLogger(QueueConfigurer.class);
@@ -43,11 +43,15 @@ final class QueueConfigurer {
                 time -> settings = settings.deduplicationWindow(time));
     }
 
-    /** An application that doesn't require the cluster applies the settings as soon as the cluster serves. */
+    /**
+     * Applies a queue's settings. If the cluster is unavailable and {@code isRequired} is false, the application starts
+     * anyway, and the settings are applied in the background once the cluster is available.
+     */
     static void configure(Sinkron node, String queue, SinkronProperties.QueueOptions set, boolean isRequired) {
         String at = "queues." + queue;
         Property.set(at, new QueueConfigurer(at, set).settings, settings -> {
-            // While the cluster is unavailable, the member's refusal would come only after the start.
+            // Check the access rights locally, so that a missing right fails the startup. If the cluster is
+            // unavailable, the member would refuse the settings only after the application has started.
             Rights.ifAny(node.rights())
                     .flatMap(rights ->
                             rights.denyUse(queue).or(() -> settings.deadLetter().flatMap(rights::denySend)))

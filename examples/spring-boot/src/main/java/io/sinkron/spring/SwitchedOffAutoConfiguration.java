@@ -19,9 +19,9 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Role;
 
 /**
- * Gives caches in memory to an application that has {@code spring.cache.type=sinkron} while the starter is switched off
- * or excluded. Spring Boot would refuse that type. Its own choice would be no better: that may be a Redis which the
- * application has never cached in.
+ * Provides in-memory caches to an application that has {@code spring.cache.type=sinkron} while the starter is switched
+ * off or excluded. Without this class, Spring Boot would reject that cache type. Letting Spring Boot choose a provider
+ * would be unsafe, because it might choose a Redis server that the application uses for something else.
  */
 @NullMarked
 @AutoConfiguration(
