@@ -76,7 +76,7 @@ final class CacheAdminCommands {
                     .row("key", textOrBytes(entry, "key"))
                     .row("version", entry.path("version"))
                     .row("expires", end.isMissingNode() ? "never" : Instant.ofEpochMilli(end.asLong()))
-                    // Spring's entries end with a check of their type, which is written as white space.
+                    // The Spring starter appends a hash of the value's type, encoded as white space. Strip it.
                     .row("value", textOrBytes(entry, "value").stripTrailing())
                     .print(out);
         }

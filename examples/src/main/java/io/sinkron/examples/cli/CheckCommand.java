@@ -7,7 +7,10 @@ import java.util.Locale;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
 
-/** {@code cluster check}: prints the findings of all members, and tells the worst by its exit status. */
+/**
+ * {@code cluster check}: prints the findings of all members, which are the problems that they have detected. The exit
+ * status shows the severity of the worst one.
+ */
 @NullMarked
 @Command(
         name = "check",
@@ -36,7 +39,7 @@ final class CheckCommand extends ClientCommand {
         };
     }
 
-    /** Returns a finding with its nodes and its advice. */
+    /** Formats a finding as one line, with its severity, code, nodes, message and advice. */
     static String line(JsonNode finding) {
         return finding.path("severity").asText().toUpperCase(Locale.ROOT) + " "
                 + finding.path("code").asText() + " at " + names(finding.path("nodes")) + ": "
@@ -44,13 +47,16 @@ final class CheckCommand extends ClientCommand {
                 + finding.path("action").asText();
     }
 
-    /** Returns a sentence that names the members whose findings an answer lacks. */
+    /** Returns a sentence that names the members that could not be asked for their findings. */
     static String notAsked(JsonNode answer) {
         return "Not asked (down, without an HTTP API that this node can reach, or of a release before 0.3.0): "
                 + names(answer.path("not_asked")) + ".";
     }
 
-    /** A name that a user chose must neither begin a line of its own nor steer the terminal. */
+    /**
+     * Prints a line with its control characters replaced by spaces. Findings contain user-chosen names, which must not
+     * be able to forge a line of output or send escape sequences to the terminal.
+     */
     private void print(String line) {
         out().println(line.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", " "));
     }

@@ -12,8 +12,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Reads the file of {@code --config}: Java's properties, and what people add to them from shell and INI files. Those
- * are quotes, comments after a value, and keys spelled as options or variables. The last line with a key counts.
+ * Reads the file that {@code --config} names. The format is that of Java properties, extended by conventions from shell
+ * and INI files: quoted values, comments after a value, and keys spelled as options or environment variables. If a key
+ * appears more than once, the last line wins.
  */
 @NullMarked
 final class ConfigFile {
@@ -22,7 +23,10 @@ final class ConfigFile {
     private static final Pattern ENTRY = Pattern.compile("(?s)\\h*(?:export\\h+)?([^=:\\h]*)\\h*[=:]?(.*)");
     private static final Pattern ESCAPE = Pattern.compile("\\\\(u\\p{XDigit}{4}|.)");
 
-    /** Ends a value, unless it is escaped. A {@code #} that follows no space is part of the value, as in a URI. */
+    /**
+     * Matches the trailing spaces and comment after an unquoted value. A {@code #} with no space before it is part of
+     * the value, as in a URI.
+     */
     private static final Pattern END = Pattern.compile("(?s)\\h+([#;].*)?");
 
     private static final Pattern QUOTED = Pattern.compile("(?s)\\h*(\"[^\"]*\"|'[^']*'|“[^”]*”)(\\h*[#;].*|\\h*)");
@@ -32,16 +36,17 @@ final class ConfigFile {
     /**
      * The value of an option from the environment or a file.
      *
-     * @param value without quotes, comments and the spaces around it; empty if the option is not set
-     * @param asWritten with all of those
-     * @param origin the variable, or the file and line, for errors
+     * @param value the value without quotes, comments and surrounding spaces; empty if the option is not set
+     * @param asWritten the value with its quotes, comments and trailing spaces
+     * @param origin the variable, or the file and line, for use in error messages
      */
     record Setting(String value, String asWritten, String origin) {}
 
     /**
-     * Returns the settings by their options' names, without the dashes.
+     * Returns the file's settings, keyed by option name without the leading dashes.
      *
-     * @throws IOException if the file can't be read, or a line is ambiguous; the message has no value
+     * @throws IOException if the file can't be read, or a line is ambiguous; the message never quotes a value, which
+     *     may be a secret
      */
     static Map<String, Setting> read(Path file) throws IOException {
         Map<String, Setting> settings = new LinkedHashMap<>();
@@ -68,7 +73,8 @@ final class ConfigFile {
     private static Setting setting(String written, String origin) throws IOException {
         Matcher quoted = QUOTED.matcher(written);
         String value = quoted.matches() ? OptionValues.bare(quoted.group(1)) : beforeItsEnd(written);
-        // In a Windows path, properties drop the backslashes, or read "\n1" as a line feed and a 1.
+        // Refuse a single backslash before a letter or digit. It is probably part of a Windows path, which the
+        // properties format would corrupt by dropping the backslash, or by reading "\n1" as a line feed and a 1.
         if (ESCAPE.matcher(value).results().anyMatch(each -> each.group(1).matches("[\\p{L}\\d]"))) {
             throw new IOException(origin + " has a single backslash; write \\\\ for a backslash, or / in a path");
         }

@@ -14,10 +14,16 @@ import org.jspecify.annotations.NullMarked;
 public final class HttpClients {
     private static final Duration CONNECT = Duration.ofSeconds(5);
 
-    /** From this version on, a client inspects its TLS context even for plain HTTP. */
+    /**
+     * From this Java version on, an HTTP client inspects its TLS context even for plain HTTP, so a dummy context can't
+     * be used.
+     */
     private static final int JAVA_WITH_QUIC = 26;
 
-    /** Java 17 can't close a client, but the client's threads inherit the group of the thread that builds it. */
+    /**
+     * The group of all the clients' threads. Java 17 can't close an {@code HttpClient}, but a client's threads inherit
+     * the group of the thread that builds it, so {@link #stopAll} can interrupt them.
+     */
     private static final ThreadGroup THREADS = new ThreadGroup("sinkron-http-clients");
 
     private HttpClients() {}
@@ -27,7 +33,8 @@ public final class HttpClients {
         HttpClient.Builder builder =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT);
         if (Runtime.version().feature() < JAVA_WITH_QUIC && urls.stream().allMatch(url -> url.startsWith("http://"))) {
-            // The default context would load all of TLS. This one is never used, as the client follows no redirects.
+            // Pass a dummy TLS context, because loading the default one slows the start. The dummy is never used, since
+            // all URLs are plain HTTP and the client follows no redirects.
             builder.sslContext(new SSLContext(null, null, "none") {}).sslParameters(new SSLParameters());
         } else {
             tls.ifPresent(builder::sslContext);

@@ -20,13 +20,13 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One HTTP/1.1 connection that works on its caller's thread, for {@code sinkron load} and the benchmarks. The JDK's
- * client passes each request through three threads, and costs more processor time than the server needs to answer. Not
- * thread-safe.
+ * A minimal HTTP/1.1 client with one connection, which does its I/O on the caller's thread. {@code sinkron load} and
+ * the benchmarks use it because the JDK's client passes each request through three threads, and costs more processor
+ * time than the server needs to answer. Not thread-safe.
  */
 @NullMarked
 public final class HttpConnection implements AutoCloseable {
-    /** The longest answer, its head included. */
+    /** The maximum size of a response, including its status line and headers. */
     static final int MAX_ANSWER_BYTES = 8 << 20;
 
     private static final int CONNECT_MILLIS = 5_000;
@@ -44,7 +44,10 @@ public final class HttpConnection implements AutoCloseable {
     /** The status and the body of an answer. */
     public record Answer(int status, String body) {}
 
-    /** Turns a URL into one whose host {@link URI#getHost} reports. */
+    /**
+     * Converts a URL into one for which {@link URI#getHost} returns a host. That method returns null for some names,
+     * such as those with an underscore.
+     */
     interface Resolver {
         URI resolve(URI url) throws IOException;
     }
@@ -52,8 +55,8 @@ public final class HttpConnection implements AutoCloseable {
     /**
      * Creates a connection that opens with its first request.
      *
-     * @param url its path precedes that of each request
-     * @param tls the trusted authorities; empty for those that the JVM knows
+     * @param url the server's base URL, whose path is prepended to the path of each request
+     * @param tls the context with the trusted certificate authorities; empty to use the JVM's default
      */
     public HttpConnection(URI url, Optional<SSLContext> tls) {
         this(url, tls, same -> same);
@@ -102,10 +105,10 @@ public final class HttpConnection implements AutoCloseable {
     }
 
     /**
-     * Sends a request and reads its answer. Servers close idle connections, so a request that finds its connection
-     * closed is sent once more over a new one. It must be idempotent.
+     * Sends a request and reads its response. Servers close idle connections, so a request that finds its connection
+     * closed is sent once more over a new one. The request must therefore be idempotent.
      *
-     * @param fields further header fields, each with its CRLF
+     * @param fields additional header lines, each ending with CRLF
      */
     public Answer exchange(String method, String path, String fields, byte[] body, Duration patience)
             throws IOException {
@@ -133,7 +136,7 @@ public final class HttpConnection implements AutoCloseable {
         }
     }
 
-    /** Reads an answer as RFC 9112, section 6.3, delimits it. */
+    /** Reads one response. The end of its body is determined as in RFC 9112, section 6.3. */
     private Answer answer() throws IOException {
         int status;
         int length = -1;

@@ -16,7 +16,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code job}: the records of scheduled jobs. */
+/**
+ * {@code job}: the subcommands that show and control scheduled jobs, through the record that the cluster keeps of each
+ * job.
+ */
 @NullMarked
 @Command(
         name = "job",
@@ -168,7 +171,8 @@ final class JobCommand {
             if (!isConfirmed && !confirm()) {
                 throw new CommandFailure("no run was requested; answer yes, or add --yes");
             }
-            // This read finds a server that answers.
+            // The POST is sent only once, because it isn't safe to repeat. So first make a read, which can try each
+            // server until it finds one that answers.
             api.call("GET", "/jobs?limit=1", null);
             JsonNode job = api.callOnce("POST", path("/run"), null);
             err().println("Requested a run. Waiting for an instance to pick it up.");
@@ -192,7 +196,10 @@ final class JobCommand {
             return job;
         }
 
-        /** An instance doesn't report that it declines a request, so this infers the cause from the job's record. */
+        /**
+         * Returns the likely reason why a requested run hasn't started. It is inferred from the job's record, because
+         * an application instance doesn't report that it has declined a request.
+         */
         private static String whyNotRun(JsonNode job) {
             if (job.path("paused").asBoolean()) {
                 return "The job was paused meanwhile; resume it, and request the run again";

@@ -14,12 +14,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The table of {@code lock ticks --details}. It joins last ticks, locks and findings by their names, so it also shows
- * jobs that have no record.
+ * Builds the table of {@code lock ticks --details}. For each job, it shows the last <i>tick</i> (the due time of the
+ * last run), the holder of the job's lock, and the <i>findings</i> (problems that the members have detected). These are
+ * joined by name, so the table also includes jobs that have no record in {@code job list}.
  */
 @NullMarked
 final class JobReport {
-    /** A tick is any number. As milliseconds since 1970, those of 13 digits lie in the years 2001 to 2286. */
+    /**
+     * The smallest tick that is also shown as a time. Applications may use any number as a tick, so only those with 13
+     * digits are assumed to be epoch milliseconds, which covers the years 2001 to 2286.
+     */
     private static final long FIRST_TIME = 1_000_000_000_000L;
 
     private final ApiClient api;
@@ -29,7 +33,7 @@ final class JobReport {
     private final Map<String, JsonNode> locks = new HashMap<>();
     private final List<JsonNode> findings = new ArrayList<>();
 
-    /** Reads the jobs whose names have a prefix. */
+    /** Fetches the data of the jobs whose names begin with the prefix. */
     JobReport(ApiClient api, String prefix) {
         this.api = api;
         api.pages(ApiClient.path("/ticks?limit=1000&prefix=", prefix, ""), "ticks", Integer.MAX_VALUE)
@@ -48,7 +52,7 @@ final class JobReport {
         }
     }
 
-    /** Reads the first locks with a prefix, and returns whether these are all. */
+    /** Fetches up to {@code limit} locks whose names begin with the prefix, and returns true if there are no more. */
     private boolean readLocks(String prefix, int limit) {
         JsonNode page = api.call("GET", ApiClient.path("/locks?limit=" + limit + "&prefix=", prefix, ""), null);
         page.path("locks").forEach(lock -> locks.put(lock.path("lock").asText(), lock));

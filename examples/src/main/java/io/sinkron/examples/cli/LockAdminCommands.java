@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 final class LockAdminCommands {
     private LockAdminCommands() {}
 
-    /** Returns how people know a holder: by its label, or else by its owner's name. */
+    /** Returns the name to display for a lock's holder: its label, or else the name of its owner. */
     static String who(JsonNode holder) {
         return holder.path("label").asText(holder.path("owner").asText());
     }

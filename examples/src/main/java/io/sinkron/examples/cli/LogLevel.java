@@ -6,7 +6,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.TypeConversionException;
 
-/** The values of {@code SINKRON_LOG_LEVEL}. Logback by itself takes any word that it doesn't know for DEBUG. */
+/**
+ * The valid values of {@code SINKRON_LOG_LEVEL}. The variable is validated here, because Logback would silently treat
+ * any unknown word as DEBUG.
+ */
 @NullMarked
 enum LogLevel {
     OFF,
@@ -19,7 +22,10 @@ enum LogLevel {
 
     private static final String VARIABLE = "SINKRON_LOG_LEVEL";
 
-    /** Hands the variable to {@code logback.xml} as a system property, which comes before the environment there. */
+    /**
+     * Validates the environment variable, and copies its normalized value to the system property of the same name,
+     * which {@code logback.xml} reads in preference to the variable.
+     */
     static void apply(CommandLine line, Map<String, String> environment) {
         String written = environment.get(VARIABLE);
         if (written == null || System.getProperty(VARIABLE) != null) {

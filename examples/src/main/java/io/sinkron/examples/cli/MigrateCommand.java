@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 
-/** {@code migrate}: brings the data of a stopped cluster from before release 0.1.0 over to this release. */
+/** {@code migrate}: converts the data of a stopped cluster from before release 0.1.0 to this release's format. */
 @Command(
         name = "migrate",
         description = {

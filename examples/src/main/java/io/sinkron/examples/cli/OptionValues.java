@@ -14,8 +14,9 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Reads the values of options as people write them, from the command line, the environment or a file. A form with two
- * readings, such as {@code 1,500}, is refused with a {@link TypeConversionException} that shows the forms to use.
+ * Parses the values of options from the command line, the environment or a file, and accepts the common ways to write
+ * them. An ambiguous value, such as {@code 1,500}, is refused with a {@link TypeConversionException} that shows the
+ * accepted forms.
  */
 @NullMarked
 final class OptionValues {
@@ -37,7 +38,7 @@ final class OptionValues {
         return QUOTED.matcher(stripped).matches() ? stripped.substring(1, stripped.length() - 1) : stripped;
     }
 
-    /** Returns a value in which neither spaces nor letter case have a meaning. */
+    /** Normalizes a keyword or number: removes its quotes and surrounding spaces, and converts it to lower case. */
     static String word(String text) {
         return bare(text).strip().toLowerCase(Locale.ROOT);
     }
@@ -122,7 +123,7 @@ final class OptionValues {
         return sum;
     }
 
-    /** Returns the whole part of a number that is within a bound. */
+    /** Converts a number to a long, dropping any fraction. Throws if its absolute value exceeds {@code max}. */
     static long exact(String text, BigDecimal number, long max) {
         if (number.abs().compareTo(BigDecimal.valueOf(max)) > 0) {
             throw wrong(text, "is too large");
@@ -134,7 +135,7 @@ final class OptionValues {
         return new TypeConversionException("'" + text + "' " + cause);
     }
 
-    /** Converts an option whose plain number counts milliseconds. */
+    /** Converts a duration to milliseconds. A number without a unit is read as milliseconds. */
     static final class Millis implements ITypeConverter<Long> {
         @Override
         public Long convert(String text) {
@@ -142,7 +143,7 @@ final class OptionValues {
         }
     }
 
-    /** Converts an option whose plain number counts seconds. */
+    /** Converts a duration to seconds. A number without a unit is read as seconds. */
     static final class Seconds implements ITypeConverter<Integer> {
         @Override
         public Integer convert(String text) {
@@ -150,7 +151,7 @@ final class OptionValues {
         }
     }
 
-    /** Converts a name that can have no spaces or quotes, such as a host's. */
+    /** Converts a name, such as a host name, by removing the quotes and spaces around it. */
     static final class Name implements ITypeConverter<String> {
         @Override
         public String convert(String text) {

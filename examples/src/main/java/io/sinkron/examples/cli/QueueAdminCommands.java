@@ -94,7 +94,7 @@ final class QueueAdminCommands {
         }
     }
 
-    /** The states of a message that can be looked at. */
+    /** The message states that {@code queue peek} can list. */
     enum State {
         READY,
         DELAYED,
@@ -201,7 +201,7 @@ final class QueueAdminCommands {
 
         @Override
         void print(JsonNode result, PrintStream out) {
-            // A server of release 0.3.0 doesn't tell the number.
+            // A server of release 0.3.0 doesn't report how many messages it has moved.
             String moved =
                     result.has("redriven") ? messages(result.path("redriven").asLong()) : "messages";
             out.println("Redrove " + moved + " from " + quoted(name) + " to " + quoted(to) + ".");

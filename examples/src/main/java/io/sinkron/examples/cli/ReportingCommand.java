@@ -5,7 +5,10 @@ import java.io.PrintStream;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Option;
 
-/** A command whose result is one JSON object: it prints that for scripts, and a table or a sentence for people. */
+/**
+ * A command whose result is one JSON object. With {@code --json}, it prints that object for scripts. Otherwise it
+ * prints a table or a sentence for people.
+ */
 @NullMarked
 abstract class ReportingCommand extends ClientCommand {
     @Option(names = "--json", description = "Prints one line of JSON, with the fields of the HTTP API.")
@@ -33,7 +36,10 @@ abstract class ReportingCommand extends ClientCommand {
         return "'" + Table.printable(name) + "'";
     }
 
-    /** Returns a field that an answer has either as text or as base64. */
+    /**
+     * Returns a text field of a response. Binary content is in the field with the suffix {@code _base64} instead, and
+     * is returned with the prefix {@code base64:}.
+     */
     static String textOrBytes(JsonNode object, String field) {
         return object.has(field)
                 ? object.path(field).asText()

@@ -12,17 +12,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 
-/** Makes every line of a server with {@code --log-format json} a JSON object, also those that no logger writes. */
+/**
+ * Ensures that a server with {@code --log-format json} writes every line as a JSON object, including output that would
+ * otherwise bypass the loggers, such as startup errors and uncaught exceptions.
+ */
 @NullMarked
 final class ServerLog {
     private static final String NAME = "io.sinkron.server";
 
     private ServerLog() {}
 
-    /** Switches the process to JSON. */
+    /** Switches the log of this process to the JSON format. */
     static void useJson() {
         System.setProperty("sinkron.log.format", "json");
-        // A library that was loaded to check an option may have configured the log as text.
+        // Logback may already be configured for text, if validating an option has loaded a library that logs. In that
+        // case, configure it again.
         if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context
                 && context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender("text") != null) {
             context.reset();
@@ -41,7 +45,10 @@ final class ServerLog {
         LoggerFactory.getLogger(NAME).warn(message);
     }
 
-    /** Whether these arguments start a server with JSON. The parser may have failed before it reached the option. */
+    /**
+     * Returns whether these arguments start a server that logs JSON. It also searches the raw arguments, because the
+     * parser may have failed before it reached {@code --log-format}.
+     */
     static boolean isJson(CommandLine line, String[] arguments, Map<String, String> environment) {
         CommandLine server = line.getSubcommands().get("server");
         if (server == null || arguments.length == 0 || !arguments[0].equals("server")) {
@@ -55,7 +62,7 @@ final class ServerLog {
         return environment.getOrDefault("SINKRON_LOG_FORMAT", "").strip().equalsIgnoreCase("json");
     }
 
-    /** Returns a line with the fields of the loggers' lines. */
+    /** Formats a message as one JSON line, with the same field names as the lines that the loggers write. */
     static String json(String level, String message) {
         return new String(
                 JsonWriter.object(w -> w.integer("timestamp", System.currentTimeMillis())

@@ -17,8 +17,8 @@ final class Spelling {
     private Spelling() {}
 
     /**
-     * Returns the likely meaning of the first command or option in these arguments that doesn't exist. The parser's own
-     * complaint won't do: it may be about a required option, which is missing only because it was mistyped.
+     * Suggests a correction for the first unknown command or option in these arguments. The parser's own error can't be
+     * used for this, because it may only report a missing required option, when in fact that option was mistyped.
      */
     static Optional<String> suggestion(CommandLine root, String[] arguments) {
         CommandLine command = root;
@@ -42,7 +42,9 @@ final class Spelling {
         return Optional.empty();
     }
 
-    /** Returns the known word that differs by a slip or two, or that begins with the typed one. */
+    /**
+     * Returns the most similar known word that is within one or two typos of the given word, or that begins with it.
+     */
     static Optional<String> closest(String word, Collection<String> known) {
         if (word.length() > MAX_WORD_CHARACTERS) {
             return Optional.empty();

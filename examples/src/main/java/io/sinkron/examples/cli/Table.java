@@ -11,7 +11,7 @@ import org.jspecify.annotations.NullMarked;
 /** Rows of text in aligned columns, for people. */
 @NullMarked
 final class Table {
-    /** A longer cell shifts only its own row. */
+    /** The maximum width of a column. A longer cell is printed in full, and shifts only the rest of its own row. */
     private static final int MAX_WIDTH = 60;
 
     private final List<List<String>> rows = new ArrayList<>();
@@ -46,7 +46,7 @@ final class Table {
         return text.codePointCount(0, text.length());
     }
 
-    /** Escapes the characters by which a user's text could break a line or steer the terminal. */
+    /** Escapes the characters with which user-supplied text could break a line, reorder it, or control the terminal. */
     static String printable(String text) {
         return text.codePoints().mapToObj(Table::printable).collect(Collectors.joining());
     }
@@ -65,7 +65,9 @@ final class Table {
         return Character.toString(character);
     }
 
-    /** Returns a time in its largest whole unit, such as {@code 350ms} or {@code 12h}. */
+    /**
+     * Formats a duration in the largest unit that gives a number of at least 2, such as {@code 350ms} or {@code 12h}.
+     */
     static String time(long millis) {
         long seconds = millis / 1_000;
         if (seconds < 2) {

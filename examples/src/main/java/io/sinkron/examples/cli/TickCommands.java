@@ -9,7 +9,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands that list and delete the last ticks of the jobs of {@code runOnce}. */
+/**
+ * The commands that list and delete the last ticks of {@code runOnce} jobs. A <i>tick</i> is a time at which a job is
+ * due. The cluster stores each job's last tick, so that it doesn't run the job twice for the same time.
+ */
 @NullMarked
 final class TickCommands {
     private TickCommands() {}
@@ -39,7 +42,8 @@ final class TickCommands {
                 new JobReport(api, prefix).print(out());
                 return 0;
             }
-            // Scripts read these lines, and take all that follows the second tab for the name.
+            // Keep this format stable: scripts parse these lines, and treat everything after the second tab as the
+            // name.
             String after = "";
             do {
                 JsonNode page = api.call("GET", "/ticks?prefix=" + query(prefix) + "&after=" + query(after), null);

@@ -10,9 +10,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Consecutive ports for nodes that must know each other's addresses before they start, and keep them over a restart.
- * The system could give a released ephemeral port to any other socket, so these are below its ephemeral range. The
- * block's first port stays open, which keeps other demos out of the block.
+ * Reserves consecutive ports for the demo's nodes, which must know each other's addresses before they start, and keep
+ * them across a restart. The ports are below the ephemeral range, because the operating system could assign a released
+ * ephemeral port to any other socket. The block's first port stays bound, which keeps other demos out of the block.
  */
 @NullMarked
 final class PortBlock implements AutoCloseable {
@@ -26,7 +26,10 @@ final class PortBlock implements AutoCloseable {
         this.guard = guard;
     }
 
-    /** Reserves the first block in which no port is in use, or is needed for something else. */
+    /**
+     * Reserves the first block whose ports are all free, skipping blocks with a port for which {@code isNeeded} is
+     * true.
+     */
     static PortBlock reserve(InetAddress host, IntPredicate isNeeded) throws IOException {
         for (int first = FIRST; first < END; first += SIZE) {
             if (IntStream.range(first, first + SIZE).anyMatch(isNeeded)) {

@@ -7,7 +7,9 @@ import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sends the bytes of a blocking stream, on a thread of its own and as fast as the client takes them. */
+/**
+ * An HTTP response body that is copied from a blocking stream on a dedicated thread, as fast as the client reads it.
+ */
 @NullMarked
 public final class Download implements ResponseStream {
     private static final Logger LOG = LoggerFactory.getLogger(Download.class);
@@ -21,7 +23,10 @@ public final class Download implements ResponseStream {
         this.source = source;
     }
 
-    /** Returns an answer with these bytes. The stream is closed however the answer ends. */
+    /**
+     * Returns a response whose body is the content of the stream. The stream is closed whether or not the response
+     * completes.
+     */
     public static Response of(InputStream source) {
         Download download = new Download(source);
         return Response.streaming("application/octet-stream", download).orElse(download::close);
