@@ -5,18 +5,21 @@ import java.util.Collection;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Announces the commit of the lean entries of one leadership ({@link Raft#proposeLean}). A follower that waits for one
- * gets a {@link CommitNotice} at once. The others learn it from the next append, or from a notice a little later.
- * Single-threaded.
+ * Tells followers when the lean entries of one leader's term are committed. A <em>lean</em> entry
+ * ({@link Raft#proposeLean}) saves messages, because only the followers that wait for it get a {@link CommitNotice} at
+ * once. The others learn of the commit from the next append, or from a notice a little later. Single-threaded.
  */
 @NullMarked
 final class LeanEntries {
-    /** How long after a proposal all followers count as waiting for it. Bounds the lag of listeners and stale reads. */
+    /**
+     * The delay after a proposal, after which every follower is treated as waiting for the entry. It limits how far the
+     * listeners and the stale reads of those followers lag behind.
+     */
     static final long LINGER_NANOS = 10_000_000;
 
     private final RaftState state;
     private long lastLean;
-    /** The entry before the run of lean entries that ends at {@link #lastLean}. */
+    /** The index of the entry just before the consecutive lean entries that end at {@link #lastLean}. */
     private long beforeRun;
 
     private boolean isLingering;
@@ -37,7 +40,7 @@ final class LeanEntries {
         }
     }
 
-    /** Returns the index of the last entry that isn't lean; at least that of the term's first entry. */
+    /** Returns the index of the last entry that isn't lean. The first entry of a term is never lean. */
     long lastOrdinary() {
         return lastOrdinary(state.log().lastIndex());
     }
@@ -46,12 +49,15 @@ final class LeanEntries {
         return end == lastLean ? beforeRun : end;
     }
 
-    /** Returns the earlier of this time and the one at which {@link #tick} is needed. */
+    /** Returns the time at which {@link #tick} must be called, or {@code other} if that is earlier. */
     long deadline(long other) {
         return isLingering && lingerDeadline - other < 0 ? lingerDeadline : other;
     }
 
-    /** Lets time pass. Returns whether there may be notices to send. */
+    /**
+     * Marks all followers as waiting for the last lean entry, once {@link #LINGER_NANOS} has passed. Returns whether it
+     * did so, in which case there may be notices to send.
+     */
     boolean tick(Collection<Progress> peers) {
         if (!isLingering || state.now() - lingerDeadline < 0) {
             return false;
@@ -61,7 +67,10 @@ final class LeanEntries {
         return true;
     }
 
-    /** Sends a notice if the follower waits for a lean entry and there is news about the entries sent to it. */
+    /**
+     * Sends a notice if the follower waits for a lean entry, and more of the entries that were sent to it are committed
+     * than it has been told.
+     */
     void announce(Progress peer) {
         long commit = Math.min(state.commitIndex(), peer.next() - 1);
         if (Math.min(commit, Math.min(peer.awaited(), lastLean)) > peer.commitTold()) {

@@ -3,10 +3,12 @@ package io.sinkron.machine.raft;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A node's estimate of the cluster's time. The longer ago a leader has confirmed it, the further it may have drifted.
+ * A node's estimate of the cluster time, the clock with which the leader stamps log entries. The older a leader's last
+ * confirmation of the estimate is, the further the estimate may have drifted.
  *
- * @param millis the time; 0 if the node has heard none since its start
- * @param ageMillis how long ago a leader has confirmed it; {@link #UNCONFIRMED} if none has, or the node doesn't tell
+ * @param millis the estimated time, or 0 if the node has received no cluster time since it started
+ * @param ageMillis how long ago a leader confirmed the estimate, or {@link #UNCONFIRMED} if no leader has done so or
+ *     the age is unknown
  */
 @NullMarked
 public record TimeEstimate(long millis, long ageMillis) {
@@ -16,7 +18,7 @@ public record TimeEstimate(long millis, long ageMillis) {
     /** The estimate of a node that doesn't know the time. */
     public static final TimeEstimate NONE = new TimeEstimate(0, UNCONFIRMED);
 
-    /** Limits the age. An estimate without a time is unconfirmed. */
+    /** Caps the age at {@link #UNCONFIRMED}, which is also the age of an estimate whose time is 0. */
     public TimeEstimate {
         ageMillis = millis == 0 ? UNCONFIRMED : Math.min(ageMillis, UNCONFIRMED);
     }
@@ -26,7 +28,7 @@ public record TimeEstimate(long millis, long ageMillis) {
         return millis == 0 ? this : new TimeEstimate(millis + passedMillis, ageMillis + passedMillis);
     }
 
-    /** Returns the one that was confirmed last; of two equally old ones, the later time. */
+    /** Returns the more recently confirmed of the two estimates. If their ages are equal, the later time wins. */
     public TimeEstimate orFresher(TimeEstimate other) {
         boolean isFresher = other.ageMillis < ageMillis || (other.ageMillis == ageMillis && other.millis > millis);
         return isFresher ? other : this;
