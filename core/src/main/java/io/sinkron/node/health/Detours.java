@@ -13,24 +13,31 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Routes the messages of queues and caches around this member's broken links. Pulses always travel directly, so a
- * broken link stays a finding, and its repair is noticed. Pure.
+ * Routes the messages of queues and caches around this member's broken links, by sending them in a {@link Detour} to a
+ * third member that forwards them. The <em>pulses</em>, which members send each other every second, always travel
+ * directly. A broken link is therefore still reported, and its repair is noticed. Uses no threads, clocks or I/O.
  */
 @NullMarked
 public final class Detours {
-    /** A silence of two pulses breaks a link. Most calls that wait for it can then still meet their deadline. */
+    /**
+     * A link counts as broken after this much silence, which is two pulse intervals. That is early enough for most
+     * calls that need the link to meet their deadlines through a detour.
+     */
     private static final long SILENCE_NANOS = Duration.ofSeconds(2).toNanos();
 
-    /** How long a link gets to come up after a start: a transport redials within 2 s, and then two pulses must pass. */
+    /**
+     * How long a link may take to come up after a member has started, before a detour is used. The transport reconnects
+     * within 2 s, and a pulse must then travel in each direction.
+     */
     private static final long CONNECT_NANOS = Duration.ofSeconds(5).toNanos();
 
     private final NodeId self;
     private final Contacts contacts;
 
-    /** From when on the link to each member should work. Never iterated. */
+    /** The time from which the link to each member is expected to work. Used only for lookups. */
     private final Map<NodeId, Long> expectedNanos = new HashMap<>();
 
-    /** The third member for each member whose link is broken. Never iterated. */
+    /** Maps each member whose link is broken to the member that forwards messages to it. Used only for lookups. */
     private final Map<NodeId, NodeId> thirds = new HashMap<>();
 
     Detours(NodeId self, Contacts contacts) {
@@ -38,12 +45,20 @@ public final class Detours {
         this.contacts = contacts;
     }
 
-    /** Notes the first direct message from a start of a member, whose other connections may not be there yet. */
+    /**
+     * Records the first direct message from a member that has just started. Its link gets time to come up before a
+     * detour is used, because its other connections may not be open yet.
+     */
     public void started(NodeId member) {
         expectedNanos.remove(member);
     }
 
-    /** Chooses the routes. The leader is the preferred third member, because it reaches every member of the view. */
+    /**
+     * Chooses a forwarding member for each broken link. The leader is preferred, because it reaches every member of the
+     * view (the members that currently serve).
+     *
+     * @param heardUntil the time up to which this node has processed all incoming messages
+     */
     void choose(SortedSet<NodeId> members, Optional<NodeId> leader, long heardUntil) {
         long since = heardUntil - SILENCE_NANOS;
         thirds.clear();
@@ -64,7 +79,7 @@ public final class Detours {
         }
     }
 
-    /** Returns a turn's effects, in which the messages for broken links are addressed to third members. */
+    /** Returns the effects, with the messages for broken links wrapped and addressed to the forwarding members. */
     public List<NodeEffect> route(List<NodeEffect> effects, long incarnation) {
         return thirds.isEmpty()
                 ? effects

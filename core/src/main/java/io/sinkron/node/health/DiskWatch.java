@@ -4,29 +4,30 @@ import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Measures how long the disk takes for the writes of the log. A write counts from when the disk was free for it, so a
- * backlog doesn't make the disk look slower. The disk keeps its rating until it completes another write. Pure.
+ * Measures how long the log's writes take, to detect a slow or hanging disk. A write is timed from the moment that the
+ * disk was free to start it, so a backlog doesn't make the disk look slower. A disk that was found slow counts as slow
+ * until it completes a faster write. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class DiskWatch {
-    /** A write that takes this long hangs. It is the default timeout of a call. */
+    /** The disk counts as hanging if a write takes this long, which is the default timeout of a call. */
     static final long HANG_MILLIS = 5_000;
 
-    /** One write that takes this long makes the disk slow. */
+    /** The disk counts as slow if a single write takes this long. */
     private static final long LONG_MILLIS = 2_000;
 
-    /** So do {@link #SLOW_WRITES} in a row that take this long. */
+    /** The disk also counts as slow if {@link #SLOW_WRITES} consecutive writes each take this long. */
     private static final long SLOW_MILLIS = 500;
 
     private static final int SLOW_WRITES = 3;
 
-    /** How long a disk with a bad rating may be idle before it gets a write to be rated by. */
+    /** How long a slow disk may be idle before an extra write is made to test whether it has recovered. */
     private static final long PROBE_NANOS = Duration.ofSeconds(2).toNanos();
 
     private long written;
     private long durable;
 
-    /** Since when the disk has been busy with its present write, or idle. */
+    /** When the current write began or, if the disk is idle, when the last write ended. */
     private long sinceNanos;
 
     private long lastMillis;
@@ -52,7 +53,7 @@ final class DiskWatch {
         }
     }
 
-    /** Leaves a time out of the measurement, because the process stood still in it. */
+    /** Restarts the timing of the current write, so that a pause of this process isn't blamed on the disk. */
     void paused(long now) {
         sinceNanos = now;
     }
@@ -61,7 +62,10 @@ final class DiskWatch {
         return durable < written;
     }
 
-    /** Returns how long the present or the last write has taken, if the disk is slow; otherwise 0. */
+    /**
+     * Returns 0 if the disk isn't slow. Otherwise returns the duration of the last write or of the current one,
+     * whichever is longer.
+     */
     long slowMillis(long now) {
         long millis = Math.max(lastMillis, isBusy() ? (now - sinceNanos) / 1_000_000 : 0);
         return millis >= LONG_MILLIS || slowWrites == SLOW_WRITES ? millis : 0;
@@ -71,7 +75,7 @@ final class DiskWatch {
         return slowWrites > 0;
     }
 
-    /** Whether only a write could show that the disk is well again, and none has come for a while. */
+    /** Whether the disk counts as slow and has been idle for a while, so that a write should test its recovery. */
     boolean needsWrite(long now) {
         return !isBusy() && slowMillis(now) > 0 && now - sinceNanos >= PROBE_NANOS;
     }

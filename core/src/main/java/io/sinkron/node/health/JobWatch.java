@@ -17,33 +17,43 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Finds scheduled jobs whose ticks don't run any more. Every member applies the requests for all ticks, so it finds
- * them also where the jobs run in clients. A job is stopped if several of its ticks have met the same obstacle: a holder
- * of its lock that doesn't let go, or a last tick of the future. Pure.
+ * Detects scheduled jobs that have stopped running. A <em>tick</em> is a time at which a job is due, and a process asks
+ * to run it by requesting the job's lock. Every member applies these requests, so it also sees the jobs that run in
+ * clients.
+ *
+ * <p>A job is reported if several of its ticks were skipped because of the same <em>obstacle</em>. That is either a
+ * holder that doesn't release the job's lock, or a later tick that is recorded as having run already. Uses no threads,
+ * clocks or I/O.
  */
 @NullMarked
 final class JobWatch {
     private static final int MAX_JOBS = 1_000;
     private static final int MAX_FINDINGS = 16;
 
-    /** A job that is stopped for a shorter time has only run late, or its timer is catching up. */
+    /**
+     * How long a job must be blocked before it is reported. If it is blocked for a shorter time, a run may just be
+     * slow, or the job's timer may be catching up on missed ticks.
+     */
     private static final long LASTING_NANOS = Duration.ofSeconds(8).toNanos();
 
-    /** How long a last tick of the future is listed after the last refusal. No job may be left that asks. */
+    /**
+     * How long a job that is blocked by a later tick stays reported after its last refused request. The finding has to
+     * expire, because the job may not be scheduled anywhere any more.
+     */
     private static final long REFUSED_NANOS = Duration.ofMinutes(15).toNanos();
 
-    /** By the jobs' names, the longest unasked first. */
+    /** The skipped ticks by job name. The job whose last skipped request is the oldest comes first. */
     private final Map<String, Skips> jobs = new LinkedHashMap<>();
 
     /**
-     * The ticks that have met one obstacle.
+     * The range of a job's ticks that were skipped because of one obstacle.
      *
-     * @param isHeld whether the obstacle is a holder
-     * @param obstacle the holder's fencing token, or else the last tick
+     * @param isHeld true if the obstacle is a holder of the lock, and false if it is a later tick
+     * @param obstacle the holder's fencing token, or the later tick
      */
     private record Skips(boolean isHeld, long obstacle, long firstTick, long firstNanos, long tick, long nanos) {}
 
-    /** Takes a request for a tick that the table has just applied. */
+    /** Inspects a request to run a tick, which the lock table has just applied, and records any obstacle to it. */
     void asked(LockCommand.Acquire request, long tick, LockTable locks, long now) {
         String job = request.lock();
         Optional<Long> last = lastTick(job, locks);
@@ -99,7 +109,7 @@ final class JobWatch {
                                 + Duration.ofNanos(now - skips.firstNanos).toSeconds() + " s"));
     }
 
-    /** The label names the process. Holds below feature level 3 have none. */
+    /** Describes a holder. Its label identifies its process, but is empty for locks granted below feature level 3. */
     private static String name(Holder holder) {
         String owner =
                 "'" + holder.owner().name() + "' of session '" + holder.owner().session() + "'";

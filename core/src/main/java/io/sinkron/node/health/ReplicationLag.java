@@ -4,19 +4,28 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.NullMarked;
 
-/** Measures how long a follower has been waiting for entries that the leader has reported as committed. Pure. */
+/**
+ * Detects that a slow disk keeps a follower far behind the leader. The <em>lag</em> is how long the follower has been
+ * waiting for entries that the leader has reported as committed. Uses no threads, clocks or I/O.
+ */
 @NullMarked
 final class ReplicationLag {
-    /** Twice the default timeout, so calls that need this member have been failing for a while. */
+    /**
+     * The lag from which a member with a slow disk counts as lagging. It is twice the default timeout of a call, so
+     * calls that need this member have been failing for a while by then.
+     */
     private static final long FAR_NANOS = Duration.ofSeconds(10).toNanos();
 
     private static final long NEAR_NANOS = Duration.ofSeconds(2).toNanos();
     private static final long SAMPLE_NANOS = Duration.ofMillis(500).toNanos();
 
-    /** How long a disk that is still slow must keep up, because a snapshot closes the gap only for a moment. */
+    /**
+     * How long a member whose disk is still slow must keep up with the leader before it stops counting as lagging. The
+     * time is long, because installing a snapshot removes the lag only for a moment.
+     */
     private static final long KEEP_UP_NANOS = Duration.ofSeconds(30).toNanos();
 
-    /** These cover more than {@link #FAR_NANOS}. */
+    /** Enough samples, at one per {@link #SAMPLE_NANOS}, to measure a lag of more than {@link #FAR_NANOS}. */
     private static final int MAX_SAMPLES = 32;
 
     private record Sample(long commitIndex, long nanos) {}
@@ -28,7 +37,10 @@ final class ReplicationLag {
     private long lastBehindNanos;
     private boolean isLagging;
 
-    /** False after a start or a cut, while the lag comes from the member's absence and not from the load. */
+    /**
+     * False after a start or a loss of contact with the leader, until the member has caught up. Any lag in that time
+     * comes from the member's absence, and doesn't show that its disk is too slow for the load.
+     */
     private boolean hasCaughtUp;
 
     void heardLeader(long leaderIndex, long ownIndex, long now) {
