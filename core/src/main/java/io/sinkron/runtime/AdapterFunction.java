@@ -5,8 +5,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A function of {@code compute} that one of Sinkron's own adapters gives to a cache. It runs on the node's shared
- * threads even if the application has set an executor, because the adapter's callers may occupy that executor.
+ * Marks a {@code compute} function that one of Sinkron's own adapters passes to a cache. Such a function runs on the
+ * node's shared threads even if the application has configured an executor, because all threads of that executor may be
+ * blocked in calls to the adapter.
  */
 @NullMarked
 @FunctionalInterface

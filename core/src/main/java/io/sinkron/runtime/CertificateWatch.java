@@ -17,15 +17,16 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Asks a node's adapters for their certificates again and again, and makes findings of those that end soon. It asks on
- * a thread of its own, because an adapter reads files to notice a renewal. Thread-safe.
+ * Polls a node's adapters (its transport and its external stores) for their TLS certificates, and reports those that
+ * have expired or expire soon as findings. It polls on a separate thread, because an adapter may read files to detect a
+ * renewed certificate. Thread-safe.
  */
 @NullMarked
 final class CertificateWatch {
     private static final Duration WARNING = Duration.ofDays(30);
     private static final long LOOK_NANOS = Duration.ofSeconds(2).toNanos();
 
-    /** Long enough for the thread to end between two looks. */
+    /** The polling interval while no adapter has a certificate. It is long enough for the idle thread to end. */
     private static final long LOOK_WITHOUT_TLS_NANOS = Duration.ofMinutes(1).toNanos();
 
     private final Platform platform;
@@ -35,7 +36,10 @@ final class CertificateWatch {
     private Runnable cancel = () -> {};
     private boolean isStopped;
 
-    /** The certificates with the services that need them, and the findings of adapters that could not tell theirs. */
+    /**
+     * The result of one poll: each certificate with the services that depend on it, and a finding for each adapter that
+     * threw an exception.
+     */
     private record Seen(Map<CertificateExpiry, Set<ServiceKind>> certificates, List<Finding> failures) {}
 
     CertificateWatch(String name, Platform platform) {
@@ -49,7 +53,7 @@ final class CertificateWatch {
                 .addAll(List.of(services));
     }
 
-    /** Takes the first look on the calling thread. The adapters have started. */
+    /** Polls once on the calling thread, and schedules the further polls. The adapters must have been started. */
     void start() {
         look();
     }
@@ -92,7 +96,7 @@ final class CertificateWatch {
         return List.copyOf(seen.certificates().keySet());
     }
 
-    /** Returns the findings at this time of the wall clock. */
+    /** Returns the findings of the last poll, comparing the expiry dates with the given wall-clock time. */
     List<Finding> findings(Instant now) {
         Seen last = seen;
         List<Finding> findings = new ArrayList<>(last.failures());
@@ -104,7 +108,11 @@ final class CertificateWatch {
         return findings;
     }
 
-    /** A certificate with a short life would always be near its end. Tools renew it after two thirds of its life. */
+    /**
+     * Returns how long before its expiry a certificate is reported: {@link #WARNING}, but at most a third of its
+     * lifetime. A short-lived certificate would otherwise always be reported, and tools usually renew a certificate
+     * after two thirds of its lifetime.
+     */
     private static Duration warning(CertificateExpiry certificate) {
         Duration third = Duration.between(certificate.notBefore(), certificate.notAfter())
                 .abs()

@@ -10,21 +10,27 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The gap between this machine's wall clock and the cluster's time, which doesn't follow a wall clock that is
- * corrected. After a cold start the time advances to the wall clocks of a majority. So each node remembers its gap and
- * subtracts it at its next start: the time then advances by the downtime alone.
+ * Tracks and saves the <em>gap</em>, which is this machine's wall clock minus the cluster time. A gap arises because
+ * cluster time advances steadily, and doesn't follow the corrections of a wall clock. After a <em>cold start</em>, when
+ * a majority of the members was down, cluster time continues from the members' wall clocks. Each node therefore
+ * subtracts its saved gap from its wall clock when it starts, so that cluster time advances only by the downtime.
  *
- * <p>The cluster's time is ahead of right wall clocks after a leader whose monotonic clock was fast. Without that gap it
- * would go back at a cold start, and entries that have expired would return. But a wall clock may also have been slow,
- * and have been corrected during the downtime; adding its gap would then cause the very jump. The two cases look alike,
- * so such a gap advances the time by a quarter of an hour at most. One thread at a time observes.
+ * <p>A negative gap has two possible causes. Cluster time may have run ahead under a leader whose monotonic clock was
+ * fast. The gap must then be applied, or cluster time would go back and expired entries would return. Or the wall clock
+ * was behind, and may have been corrected during the downtime. Applying the gap would then make cluster time jump
+ * ahead. The two cases can't be told apart, so {@link #corrected} limits the possible jump to 15 minutes.
+ *
+ * <p>Only one thread at a time may call {@link #observe}.
  */
 @NullMarked
 final class ClockGap {
-    /** A wall clock that is ahead by no more than this counts as right. */
+    /** If the wall clock is ahead by no more than this, the gap is taken to be 0. */
     private static final long NEAR_MILLIS = Duration.ofSeconds(5).toMillis();
 
-    /** How far the gap may move before it is saved again. No cold start is over sooner, so the time doesn't go back. */
+    /**
+     * How much the gap may change before it is saved again. Every cold start takes longer than this, so an unsaved
+     * change can't make cluster time go back.
+     */
     private static final long STEP_MILLIS = 500;
 
     private static final long MOST_ADDED_MILLIS = Duration.ofMinutes(15).toMillis();
@@ -37,8 +43,8 @@ final class ClockGap {
     private boolean hasFailed;
 
     /**
-     * @param store remembers the gap if it is a directory; already recovered
-     * @param writer may wait for the disk, and runs one task at a time
+     * @param store the recovered log store; the gap is saved only if this is a {@link FileLogStore}
+     * @param writer runs the tasks that save the gap, one at a time; they may block on the disk
      */
     ClockGap(LogStore store, Executor writer, Consumer<String> warn) throws IOException {
         this.store = store;
@@ -53,7 +59,9 @@ final class ClockGap {
     }
 
     /**
-     * Returns a reading of the wall clock at the start of a node, less the gap that its store remembers.
+     * Returns the wall-clock time at a node's start, corrected by the gap that is saved in its store. If the clock was
+     * more than 15 minutes behind, the result is capped at 15 minutes after the last log entry. If such a clock has
+     * since reached the time of that entry, it is assumed to have been corrected, and is used as it is.
      *
      * @param lastStampMillis the cluster time of the last entry in the node's log
      */
@@ -66,12 +74,15 @@ final class ClockGap {
         return hasCaughtUp ? wallMillis : Math.min(wallMillis - gap, lastStampMillis + MOST_ADDED_MILLIS);
     }
 
-    /** Returns by how much the wall clock is ahead; 0 if it is behind or near. */
+    /** Returns how far the wall clock is ahead of cluster time, or 0 if it is behind or only slightly ahead. */
     long aheadMillis() {
         return Math.max(0, gapMillis);
     }
 
-    /** Compares the two times of one moment. Call it only while the node has a lease, and so knows the cluster's time. */
+    /**
+     * Updates the gap from simultaneous readings of both clocks, and saves it if it has changed enough. Call it only
+     * while the node has a lease, because only then is its cluster time reliable.
+     */
     void observe(long wallMillis, long clusterMillis) {
         long gap = wallMillis - clusterMillis;
         gapMillis = gap > NEAR_MILLIS || gap < -STEP_MILLIS ? gap : 0;

@@ -24,17 +24,22 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections between clients and members, as numbers for the machine. Each has a queue of its own and at most one
- * task in the mailbox, so they take turns, and none delays the messages of other members. A connection whose queue is
- * long isn't read until that is short again. The transport's threads use the listener; the rest is for the thread that
- * runs a turn.
+ * Passes events and messages between the transport's client connections and the node's {@link Machine}, which
+ * identifies each connection by a number.
+ *
+ * <p>Each connection has its own queue of events, and at most one task in the loop's {@link Mailbox}. The connections
+ * are therefore served in rotation, and a busy one can't crowd out the messages from other members. Reading from a
+ * connection is suspended while its queue is long.
+ *
+ * <p>The transport's threads call the listener methods. Unless noted otherwise, the other methods are for the thread
+ * that runs a <em>turn</em>, which is one pass of the event loop.
  */
 @NullMarked
 final class Connections implements Connection.Listener {
     private static final long STOP_BYTES = 256 << 10;
     private static final long RESUME_BYTES = 64 << 10;
 
-    /** The estimated heap of a waiting message, beside its encoded size. */
+    /** The estimated heap overhead of a queued message, which is added to its encoded size. */
     private static final int MESSAGE_BYTES = 256;
 
     private final Mailbox mailbox;
@@ -91,7 +96,10 @@ final class Connections implements Connection.Listener {
         mailbox.wake();
     }
 
-    /** Takes a connection that a client has begun. Its first event may be here already, but no turn has seen it. */
+    /**
+     * Assigns the machine's number to a connection that this client has begun to open. The connection's first event may
+     * already be queued, but no turn has processed it yet.
+     */
     void began(long number, Connection connection) {
         link(connection).numbered(number);
     }
@@ -120,7 +128,7 @@ final class Connections implements Connection.Listener {
         }
     }
 
-    /** Returns the clients that this member has welcomed, in the order of their ids. Thread-safe. */
+    /** Returns the connected clients that this member has accepted, ordered by id. Thread-safe. */
     List<ConnectedClient> clients() {
         return links.values().stream()
                 .flatMap(link -> Stream.ofNullable(link.served))
@@ -128,7 +136,7 @@ final class Connections implements Connection.Listener {
                 .toList();
     }
 
-    /** Ends a turn. */
+    /** Flushes the connections on which messages were sent in this turn. */
     void flush() {
         for (Link link : unflushed) {
             link.isUnflushed = false;
@@ -137,19 +145,19 @@ final class Connections implements Connection.Listener {
         unflushed.clear();
     }
 
-    /** An event of a connection, whose number may be unknown when it happens. */
+    /** A queued event. Its input is created later, because the connection may not have a number yet. */
     private record Arrival(LongFunction<Input> input, int bytes) {}
 
-    /** One connection. As a task it passes its oldest event to the machine. */
+    /** The state of one connection. Each run of this task passes the connection's oldest event to the machine. */
     private final class Link implements Mailbox.Task {
         final Connection connection;
         long number;
         boolean isUnflushed;
 
-        /** The id in the client's greeting. */
+        /** The id that the client has sent in its {@code Hello} message. */
         volatile @Nullable NodeId greeter;
 
-        /** The client, from its welcome on. */
+        /** The client, once this member has accepted it with a {@code Welcome} message; otherwise null. */
         volatile @Nullable ConnectedClient served;
 
         // Guarded by this.
@@ -172,7 +180,8 @@ final class Connections implements Connection.Listener {
             if (waiting.size() == 1) {
                 mailbox.add(this);
             } else if (bytes >= STOP_BYTES) {
-                // Again for each message: the transport may have performed the last resumption after the last stop.
+                // Suspend reading for every message, even if it is already suspended, because the transport may have
+                // carried out an earlier request to resume after the last request to suspend.
                 isStopped = true;
                 connection.reading(false);
             }

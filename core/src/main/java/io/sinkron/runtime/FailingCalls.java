@@ -14,31 +14,34 @@ import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Tells of calls that keep failing for a cause that no other finding names, such as a link that is only slow, or one
- * that loses large packets. Calls that succeed meanwhile don't count, because a trouble may concern only some queues or
- * keys. Thread-safe.
+ * Reports a finding when calls keep failing for a reason that no other finding explains, such as a link that is slow or
+ * loses large packets. Successful calls in between don't clear the finding, because the problem may affect only some
+ * queues or keys. Thread-safe.
  */
 @NullMarked
 public final class FailingCalls {
-    /** How long calls must fail. One call that times out is too little. */
+    /** How long calls must keep failing to be reported. It is longer than a single call's default timeout. */
     private static final long LASTING_NANOS = Duration.ofSeconds(7).toNanos();
 
-    /** The most that one call counts for, because it may have waited on purpose. It is the default timeout. */
+    /**
+     * The most that one failed call adds to the duration of the failures, because the caller may have chosen a long
+     * wait. It equals the default timeout of a call.
+     */
     private static final long CALL_NANOS = Duration.ofSeconds(5).toNanos();
 
-    /** Two failures belong together if the second call began this soon after the first one's end. */
+    /** A failed call continues a streak if it began at most this long after the previous failed call ended. */
     private static final long GAP_NANOS = Duration.ofSeconds(2).toNanos();
 
     private final Map<ServiceKind, Streak> failing = new EnumMap<>(ServiceKind.class);
 
-    /** When another finding has last explained the failures of a service. */
+    /** For each service, the last time at which another finding explained its failures. */
     private final Map<ServiceKind, Long> explained = new EnumMap<>(ServiceKind.class);
 
     private record Streak(long sinceNanos, long untilNanos, long count, Refusal last) {}
 
     FailingCalls() {}
 
-    /** Takes a call that was refused as unavailable, or whose outcome is unknown. */
+    /** Records a call that was refused as unavailable, or whose outcome is unknown. */
     synchronized void failed(ServiceKind service, Refusal refusal, long madeNanos, long now) {
         long sinceExplained = now - explained.getOrDefault(service, madeNanos);
         long began = now - Math.min(Math.min(now - madeNanos, sinceExplained), CALL_NANOS);
@@ -50,16 +53,17 @@ public final class FailingCalls {
                         : new Streak(began, now, 1, refusal));
     }
 
-    /** Whether a finding names a cause for which the calls of a service are unavailable or time out. */
+    /** Whether a finding explains why the calls of a service are refused as unavailable or time out. */
     public static boolean isExplainedBy(Finding finding, ServiceKind service) {
-        // A hung disk leaves a node ready for locks, for the sake of keepalives. Other calls of locks need a write.
+        // DISK_HANGS explains the failures of all services. It doesn't list the lock service, because sessions can be
+        // kept alive without the disk, but acquiring or releasing a lock needs a write.
         return finding.stops(service)
                 || FindingCode.DISK_HANGS.matches(finding)
                 || ((FindingCode.MEMBER_UNREACHABLE.matches(finding) || FindingCode.TAKEOVER_DELAYED.matches(finding))
                         && finding.services().contains(service));
     }
 
-    /** Returns the findings beside the node's other ones. */
+    /** Returns a finding for each service whose calls keep failing, unless one of {@code others} explains that. */
     synchronized List<Finding> findings(List<Finding> others, long now) {
         for (Finding other : others) {
             for (ServiceKind service : ServiceKind.values()) {

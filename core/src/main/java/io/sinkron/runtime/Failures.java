@@ -5,7 +5,7 @@ import io.sinkron.UnavailableException;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.NullMarked;
 
-/** The failures of stages. */
+/** Helpers for examining the exceptions with which futures fail. */
 @NullMarked
 public final class Failures {
     private Failures() {}
@@ -16,7 +16,7 @@ public final class Failures {
         return failure instanceof CompletionException && cause != null ? cause : failure;
     }
 
-    /** Whether a call was refused because of an overload, which the node reports as a finding and a metric. */
+    /** Whether a call was refused because of an overload. The node already reports this as a finding and a metric. */
     public static boolean isOverload(Throwable failure) {
         return cause(failure) instanceof UnavailableException refused
                 && refused.refusal() instanceof Refusal.Overloaded;

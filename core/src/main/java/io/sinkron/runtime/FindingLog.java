@@ -15,23 +15,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Compares each list of findings with the one before, and writes one line when a finding begins and one when it ends.
- * A healthy start, stop or election writes none. Thread-safe.
+ * Logs the changes in a node's list of findings: one line when a finding appears, and one when it disappears. A normal
+ * start, stop or election logs nothing. Thread-safe.
  */
 @NullMarked
 final class FindingLog {
-    /** How long the findings of {@link #PASSING} must last to be logged, and those of {@link #FLAPPING} be gone. */
+    /**
+     * How long a finding in {@link #PASSING} must last before it is logged, and how long a finding in {@link #FLAPPING}
+     * must be absent before its end is logged.
+     */
     static final long GRACE_NANOS = Duration.ofSeconds(5).toNanos();
 
-    /** These are part of every start. The node's log tells that story in lines of its own. */
+    /**
+     * The findings that occur during every start. They are not logged until the node has been ready once, because the
+     * node logs the progress of its start separately.
+     */
     private static final Set<String> OF_START =
             codes(FindingCode.NOT_JOINED, FindingCode.NO_LEADER, FindingCode.NO_LEASE, FindingCode.NO_MEMBER);
 
-    /** These hold for a moment whenever another member starts or stops. */
+    /** The findings that can appear for a moment when another member starts or stops. */
     private static final Set<String> PASSING = codes(
             FindingCode.NO_LEADER, FindingCode.NO_MEMBER, FindingCode.MEMBER_DOWN, FindingCode.NO_FAILURE_TOLERATED);
 
-    /** These come and go many times a second while the state is at their threshold. */
+    /** The findings that can come and go many times a second while the replicated state's size is near a limit. */
     private static final Set<String> FLAPPING = codes(FindingCode.STATE_FILLING, FindingCode.STATE_FULL);
 
     private static final Set<String> CUT_OFF = codes(FindingCode.NO_LEASE, FindingCode.NO_MEMBER);
@@ -62,10 +68,10 @@ final class FindingLog {
     }
 
     /**
-     * Takes the node's findings.
+     * Compares the node's current findings with the previous ones, and logs the differences.
      *
-     * @param hasServed whether the node has been ready since its start
-     * @param now read before the findings. An older list than the last one is ignored
+     * @param hasServed whether the node has been ready at any time since it started
+     * @param now a time that was read before the findings were; the call is ignored if an earlier call had a later time
      */
     synchronized void compare(List<Finding> findings, boolean hasServed, long now) {
         if (hasCompared && now - lastNanos < 0) {
@@ -110,7 +116,7 @@ final class FindingLog {
         return true;
     }
 
-    /** A name that a user chose must not begin a line of its own. */
+    /** Replaces line breaks and control characters, so that a name that a user chose can't forge a line in the log. */
     static String oneLine(String text) {
         return text.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", " ");
     }

@@ -17,27 +17,33 @@ import org.slf4j.LoggerFactory;
 public final class Interrupter {
     private static final Logger LOG = LoggerFactory.getLogger(Interrupter.class);
 
-    /** {@link #end} waits in several steps, so that one pause of the process can't use up its time. */
+    /**
+     * The number of short waits that {@link #end} makes. With one long wait, a single pause of the process could use up
+     * the whole time.
+     */
     private static final int END_STEPS = 10;
 
     private static final long END_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** The delivery for which this thread has stopped waiting. */
+    /** The unfinished delivery of an interrupt to the current thread, if {@link #end} has given up waiting for it. */
     private static final ThreadLocal<@Nullable CompletableFuture<Void>> OVERDUE = new ThreadLocal<>();
 
     private final Platform platform;
     private final Thread thread;
 
-    /** The interrupt that waits for its delivery. */
+    /** The future of an interrupt that was requested, but whose delivery hasn't begun; null if there is none. */
     private @Nullable CompletableFuture<Void> requested;
 
-    /** The interrupt whose call of {@link Thread#interrupt} has not returned. */
+    /** The future of the interrupt whose call of {@link Thread#interrupt} is in progress; null if there is none. */
     private @Nullable CompletableFuture<Void> delivering;
 
     private boolean wasInterrupted;
     private boolean hasEnded;
 
-    /** Creates the interrupter of a task that the calling thread begins. That thread must call {@link #end}. */
+    /**
+     * Creates an interrupter for the task that the calling thread is about to run. That thread must call {@link #end}
+     * after the task.
+     */
     public Interrupter(Platform platform) {
         this(platform, Thread.currentThread());
     }
@@ -99,8 +105,8 @@ public final class Interrupter {
     }
 
     /**
-     * Ends the task, on its own thread. The interrupt flag is then as if each interrupt had been delivered immediately.
-     * Further calls do nothing.
+     * Marks the task as ended, and must be called on the task's thread. The thread's interrupt flag is then in the same
+     * state as if each interrupt had been delivered immediately. Further calls do nothing.
      *
      * <p>Waits up to a second for a delivery in progress, so the caller must not hold a monitor. The JDK sets the flag
      * before it closes a channel, so a delivery that blocks for longer has already had its effect on the thread.
@@ -149,8 +155,9 @@ public final class Interrupter {
     }
 
     /**
-     * Whether no interrupt of an ended task is still being delivered to the calling thread. A subclass of {@link Thread}
-     * may block before it sets the flag, so a pool of the application's threads replaces a thread that is not reusable.
+     * Whether the calling thread can safely run another task, because no interrupt for an earlier task is still being
+     * delivered to it. A subclass of {@link Thread} may block in {@code interrupt} before it sets the flag, which would
+     * then hit the next task. A pool whose threads the application creates must replace a thread that isn't reusable.
      */
     public static boolean isThreadReusable() {
         CompletableFuture<Void> delivery = OVERDUE.get();

@@ -10,9 +10,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The reading thread: reads entries that are no longer in memory from the log store, in the requested order, beside
- * the loop and the storage thread. At most one page for each peer and one for the node itself are under way. The
- * first failure ends the thread and the node, because entries that can't be read can't be applied or sent.
+ * The thread that reads log entries from the store when they are no longer in memory, so that neither the event loop
+ * nor the log's writer waits for reads. It serves the requests in order. The queue needs no limit, because at most one
+ * request is open for each peer, and one for the node itself. The first failure stops the thread and the node, because
+ * entries that can't be read can't be applied or sent.
  */
 @NullMarked
 final class LogReader implements Runnable {
@@ -24,8 +25,8 @@ final class LogReader implements Runnable {
     private volatile boolean isStopped;
 
     /**
-     * @param done takes each answer, on this thread
-     * @param failed takes the failure, if there is one, on this thread
+     * @param done receives the entries of each request, on the reading thread
+     * @param failed receives the exception if a read fails, on the reading thread
      */
     LogReader(String name, LogStore store, BiConsumer<Fetch, List<LogEntry>> done, Consumer<Throwable> failed) {
         this.store = store;
@@ -43,7 +44,7 @@ final class LogReader implements Runnable {
         fetches.add(fetch);
     }
 
-    /** Stops the thread; the result of the present read is dropped. */
+    /** Stops the thread, and interrupts any read that is in progress. */
     void stop(Platform platform) {
         isStopped = true;
         new Interrupter(platform, thread).interrupt();

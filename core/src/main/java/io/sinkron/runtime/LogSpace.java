@@ -14,36 +14,39 @@ import java.security.SecureRandom;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** The place of a node's log, and the limits that fit the space there and on the heap. */
+/**
+ * Describes where a node keeps its log, and derives size limits from the space that is available there and on the heap.
+ * A <em>volatile</em> log is one that is kept on the heap instead of a disk.
+ */
 @NullMarked
 public sealed interface LogSpace {
-    /** The replicated state may take this part of the heap, where the application says nothing. */
+    /** By default, the replicated state may use the maximum heap size divided by this number. */
     int HEAP_PART = 4;
 
-    /** A volatile log and its snapshots may take this part of the heap. */
+    /** A volatile log and its snapshots may use the maximum heap size divided by this number. */
     int VOLATILE_HEAP_PART = 2;
 
-    /** A snapshot is due at the latest when the log has taken this part of its space. */
+    /** A snapshot is taken at the latest when the log has grown by the available space divided by this number. */
     int SNAPSHOT_PART = 8;
 
     /**
-     * The state may take this part of the log's space, as {@link LogStore#stateRoomBytes} says of a disk, and so may the
-     * log after a snapshot.
+     * The divisor of the log's space that limits both the replicated state and the log entries after the last snapshot.
+     * {@link LogStore#stateRoomBytes} applies the same fraction to a disk.
      */
     int STATE_PART = 4;
 
-    /** Returns the limits, lowered where the space is small. */
+    /** Returns the given limits, lowered as far as necessary for the log to fit into the available space. */
     NodeLimits fit(NodeLimits limits, RaftOptions raft);
 
-    /** Returns the state's budget for an application that sets none. */
+    /** Returns how much heap the replicated state may use if the application sets no budget. */
     default long stateBudgetBytes() {
         return Runtime.getRuntime().maxMemory() / HEAP_PART;
     }
 
-    /** Opens the log for a node, which a directory remembers as its owner. */
+    /** Opens the log. A data directory records {@code owner}, the node to which it belongs. */
     LogStore open(String owner) throws IOException;
 
-    /** On a small volume or heap, snapshots free the log sooner. */
+    /** Lowers the snapshot threshold and the log's maximum size, so that the log fits a small volume or heap. */
     private static NodeLimits within(long spaceBytes, NodeLimits limits, RaftOptions raft) {
         NodeLimits sooner = limits.withSnapshotAfterBytes(
                 Math.max(1, Math.min(limits.snapshotAfterBytes(), spaceBytes / SNAPSHOT_PART)));
@@ -51,7 +54,7 @@ public sealed interface LogSpace {
         return sooner.withMaxLogBytes(Math.min(sooner.maxLogBytes(), most));
     }
 
-    /** A store that the application has given. The space is known only for a volatile one. */
+    /** A log in a store that the application supplies. The available space is known only if the store is volatile. */
     record OfStore(LogStore store) implements LogSpace {
         @Override
         public NodeLimits fit(NodeLimits limits, RaftOptions raft) {
@@ -73,18 +76,24 @@ public sealed interface LogSpace {
         }
     }
 
-    /** Files in a directory. */
+    /** A log in the files of a data directory, on a volume with {@code spaceBytes} of space. */
     record OfDirectory(Path directory, long spaceBytes, FileLogOptions files) implements LogSpace {
-        /** So that a directory and a copy of it hardly ever begin their next starts with the same number. */
+        /**
+         * The bound for the random number of incarnations (start numbers) that each start skips. Skipping makes it
+         * unlikely that a directory and a copy of it start with the same incarnation, and are mistaken for one process.
+         */
         private static final int MOST_SKIPPED_STARTS = 16_384;
 
-        /** Measures the volume. Without options for the files, the segments are made to fit it. */
+        /** Measures the directory's volume. If {@code files} is null, the log's segment size is chosen to fit it. */
         public static OfDirectory measure(Path directory, @Nullable FileLogOptions files) {
             long space = FileDisk.spaceBytes(directory);
             return new OfDirectory(directory, space, files == null ? FileLogOptions.fitting(space) : files);
         }
 
-        /** {@inheritDoc} A command that the log wouldn't take is refused where it is made. */
+        /**
+         * {@inheritDoc} Also limits commands to the size that the log's files accept, so that a larger command is
+         * refused by the node at which it is made.
+         */
         @Override
         public NodeLimits fit(NodeLimits limits, RaftOptions raft) {
             return within(spaceBytes, limits, raft)
@@ -93,8 +102,8 @@ public sealed interface LogSpace {
 
         @Override
         public LogStore open(String owner) throws IOException {
-            // A disk that was emptied must not pass for the one that it was: its first start comes after all that may
-            // have been before.
+            // An empty directory takes its first incarnation from the wall clock. If the directory was wiped, that
+            // number is greater than all it had before, so other nodes can't mistake this start for an earlier one.
             return new FileLogStore(FileDisk.open(directory), files, System.currentTimeMillis())
                     .ownedBy(owner)
                     .skippingStarts(new SecureRandom().nextInt(MOST_SKIPPED_STARTS));

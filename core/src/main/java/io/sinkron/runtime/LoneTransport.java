@@ -17,7 +17,7 @@ public final class LoneTransport implements Transport {
 
     @Override
     public void send(NodeId to, Message message) {
-        // An added node can't be reached. Messages to it are lost until it is removed again.
+        // This transport can't reach other nodes. If one is added to the cluster, messages to it are dropped.
     }
 
     @Override

@@ -3,8 +3,8 @@ package io.sinkron.runtime;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The thread of a node. A call that blocks on it waits forever for its own node, so blocking calls check
- * {@link #isCurrent} first.
+ * The thread of a node's event loop. A blocking call on this thread would wait forever, because the same thread has to
+ * produce its answer. Blocking calls therefore check {@link #isCurrent} first.
  */
 @NullMarked
 public final class LoopThread extends Thread {
@@ -13,7 +13,7 @@ public final class LoopThread extends Thread {
         setDaemon(true);
     }
 
-    /** Whether the caller runs on a node's own thread. */
+    /** Whether the calling thread is the event loop thread of any node. */
     public static boolean isCurrent() {
         return Thread.currentThread() instanceof LoopThread;
     }

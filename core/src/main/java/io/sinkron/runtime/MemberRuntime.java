@@ -17,8 +17,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The part of a member's runtime that needs neither threads nor sockets: its external stores, its wall clock and its
- * findings. {@link EventLoop} and the simulator both run it. Only the loop uses it, unless a method says otherwise.
+ * The part of a member's runtime that needs neither threads nor sockets. It informs the {@link Node} about its external
+ * stores and its wall clock, and collects its findings. {@link EventLoop} and the simulator both use it. Unless a
+ * method says otherwise, it may be called only by the thread that runs the node.
  */
 @NullMarked
 public final class MemberRuntime {
@@ -32,12 +33,12 @@ public final class MemberRuntime {
     private long reportedNanos;
 
     /**
-     * Creates the runtime of one start.
+     * Creates the runtime for one start of a member.
      *
-     * @param logStore already recovered
-     * @param wallClock in milliseconds
-     * @param writer may wait for the disk, and runs one task at a time
-     * @param warn takes a line for the node's log
+     * @param logStore the log store, which must have been recovered
+     * @param wallClock returns the wall-clock time in milliseconds
+     * @param writer runs the tasks that save the {@link ClockGap}, one at a time; they may block on the disk
+     * @param warn logs a warning
      */
     public MemberRuntime(
             StoreCalls stores,
@@ -56,7 +57,10 @@ public final class MemberRuntime {
         this.reportedNanos = monotonicClock.getAsLong();
     }
 
-    /** Creates the node of a start. It gets the wall clock less the {@linkplain ClockGap gap} that its disk remembers. */
+    /**
+     * Creates the node when a member starts. The node's initial wall-clock time is corrected by the {@link ClockGap}
+     * that is saved in the log store.
+     */
     public static Node newNode(
             NodeOptions options,
             LogStore logStore,
@@ -69,13 +73,19 @@ public final class MemberRuntime {
         return new Node(options, recovered, random, nanos, ClockGap.corrected(wallMillis, logStore, lastStampMillis));
     }
 
-    /** Tells a new node of its surroundings, before its first turn. */
+    /**
+     * Tells a new node which external server holds the cache's main memory, if any, and how far its wall clock is ahead
+     * of cluster time. Call it before the node processes any other input.
+     */
     public void begin(Node node) {
         stores.memoryServer().ifPresent(server -> step(node, new Input.MemoryServer(server)));
         step(node, new Input.ClockGap(clockGap.aheadMillis()));
     }
 
-    /** Ends a turn. Once a second, it compares the clocks, and tells the node which findings its clients get. */
+    /**
+     * Must be called after each pass of the event loop. Once a second, it compares the wall clock with cluster time,
+     * and gives the node the findings to pass on to its clients.
+     */
     public void turned(Node node) {
         if (monotonicClock.getAsLong() - reportedNanos < REPORT_NANOS) {
             return;
@@ -101,14 +111,14 @@ public final class MemberRuntime {
         return present;
     }
 
-    /** Returns those that a client can't read from its member's status. */
+    /** Returns the findings of the node and its stores that a client can't derive from its member's status. */
     private List<Finding> ofNodeAndStores(Node node) {
         List<Finding> found = new ArrayList<>(node.findings());
         found.addAll(stores.findings(node.status().settings()));
         return found;
     }
 
-    /** Returns the gap that a backup must remember; see {@link ClockGap#aheadMillis}. */
+    /** Returns how far the wall clock is ahead of cluster time, which is recorded in backups. */
     long clockAheadMillis() {
         return clockGap.aheadMillis();
     }

@@ -17,16 +17,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * All that locks and queues know of their node: calls go in, answers and events come out. Only data passes, so the node
- * may as well be in another process. Answers and losses arrive on one thread of the library, in the order of the log;
- * the steps that take them must neither block nor run code of the application. Thread-safe.
+ * The interface through which the lock and queue services use their node: they make calls, and receive answers and
+ * events. Only data passes through it, so the node could be in another process.
+ *
+ * <p>Answers, and notices of lost locks and sessions, are delivered by one library thread at a time, in the order of
+ * the log. Their callbacks must neither block nor run application code. Thread-safe.
  */
 @NullMarked
 public interface Port {
     /**
      * The answer to an acquire or a downgrade that was granted.
      *
-     * @param id the command that was granted; releasing by it gives back exactly this grant
+     * @param id the id of the granted command; a release that names this id releases exactly this grant
      */
     record Grant(CommandId id, Answer answer) implements Answer {}
 
@@ -36,29 +38,30 @@ public interface Port {
     /**
      * Makes a call.
      *
-     * @param then gets the answer, once and by the call's deadline; on the calling thread if the call is refused at once
+     * @param then receives the answer exactly once, by the call's deadline. It runs on the calling thread if the call
+     *     is refused immediately
      */
     void call(Call call, Consumer<Answer> then);
 
-    /** Ends a call's wait, and gives back a lock that it was granted. The call is answered all the same. */
+    /** Cancels a call: it stops waiting, and a lock that it was granted is released. The call still gets an answer. */
     void cancel(long call);
 
-    /** Sets the step that takes losses of locks and sessions. */
+    /** Sets the callback that is notified when a lock or a session is lost. */
     void onLoss(Consumer<NodeEffect.Loss> step);
 
-    /** Subscribes a listener to the node's events. It gets a thread of its own. */
+    /** Subscribes a listener to the node's events. The listener runs on its own thread. */
     Subscription subscribe(Consumer<NodeEvent> listener);
 
     /** Returns the node's last known status. */
     NodeStatus status();
 
-    /** Returns what is wrong at present, the worst first. */
+    /** Returns the problems that the node currently detects, the worst first. */
     List<Finding> findings();
 
-    /** Lists a finding about a past event. It ends by itself, some minutes after the last such event. */
+    /** Adds a finding about a past event. The finding expires some minutes after the last such event. */
     void happened(Finding finding);
 
-    /** Ends a finding before its time, if it is listed. */
+    /** Removes the finding with this code and subject, if there is one, without waiting for it to expire. */
     void resolved(FindingCode code, String subject);
 
     /** Records that a call was refused before it reached the node. */

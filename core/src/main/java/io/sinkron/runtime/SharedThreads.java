@@ -6,15 +6,19 @@ import java.util.WeakHashMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The threads on which all caches of a node run the application's code. Each {@link Share} bounds its own tasks, so the
- * number of threads follows the tasks that run, and not the caches that are open. Thread-safe.
+ * The threads on which all caches of a node run application code. Each cache uses them through {@link Share}s, which
+ * limit how many of its tasks run at once. The number of threads therefore depends on the running tasks, and not on the
+ * number of open caches. Thread-safe.
  */
 @NullMarked
 final class SharedThreads {
     private final Platform platform;
     private final Platform.Pool threads;
 
-    /** A running task keeps its share. So a cache that is opened again gets no further threads beside its hung ones. */
+    /**
+     * The shares by name. A running task keeps its share from being garbage-collected. A cache that is closed and
+     * reopened therefore gets the same share, and its hung tasks still count against the limit.
+     */
     private final Map<String, WeakReference<Share>> shares = new WeakHashMap<>();
 
     /** @param name the prefix of the threads' names */
@@ -23,13 +27,13 @@ final class SharedThreads {
         this.threads = platform.pool(name, Integer.MAX_VALUE, 0);
     }
 
-    /** Returns a share that runs as many tasks as a {@link Platform#callbackPool}. */
+    /** Returns the named share, whose limits are the same as those of a {@link Platform#callbackPool}. */
     Share ordinary(String name) {
         int size = platform.callbackThreads();
         return share(name, size, Platform.STRETCH * size);
     }
 
-    /** Returns a share that never runs more than so many tasks. */
+    /** Returns the named share, which never runs more than {@code size} tasks at once. */
     Share fixed(String name, int size) {
         return share(name, size, size);
     }
@@ -39,7 +43,8 @@ final class SharedThreads {
         Share share = known == null ? null : known.get();
         if (share == null) {
             share = new Share(name, platform, threads, size, stretchedSize);
-            // A put would keep the old key, which nothing holds.
+            // Remove the old entry first. A put alone would keep the old key object, which the new share doesn't
+            // reference, so the weak map could drop the entry.
             shares.remove(name);
             shares.put(share.name, new WeakReference<>(share));
         }

@@ -11,14 +11,14 @@ import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Keeps the snapshots open that backups read, when the node has replaced them meanwhile. Such a snapshot keeps its room
- * on the disk until its last reader is closed. Thread-safe.
+ * Keeps a snapshot open while backups are reading it, even if the node replaces it with a newer one. The snapshot is
+ * <em>lent</em> to each backup, and occupies its disk space until the last backup's stream is closed. Thread-safe.
  */
 @NullMarked
 public final class SnapshotLoans {
     static final int MAX_OPEN = 4;
 
-    /** A content is listed once for each reader. */
+    /** The snapshots that backups are reading, with one element for each open backup. */
     private final List<SnapshotContent> lent = new ArrayList<>();
 
     private final List<SnapshotContent> replaced = new ArrayList<>();
@@ -26,7 +26,10 @@ public final class SnapshotLoans {
     /** The answer to {@link io.sinkron.node.Call.TakeSnapshot}: a backup, which its receiver must close. */
     public record Loan(InputStream backup) implements Answer {}
 
-    /** Lends the node's latest snapshot, or refuses. Call it in the order of the node's effects. */
+    /**
+     * Returns a {@link Loan} that streams the snapshot, or a refusal if too many backups are open. Call it in the order
+     * of the node's effects, so that it precedes the {@link #close} of the same snapshot.
+     */
     synchronized Answer lend(StoredSnapshot snapshot, String cluster, long clockGapMillis) {
         if (lent.size() == MAX_OPEN) {
             return new Refusal.Overloaded("backups", MAX_OPEN);
@@ -35,7 +38,7 @@ public final class SnapshotLoans {
         return new Loan(BackupFormat.stream(snapshot, cluster, clockGapMillis, () -> giveBack(snapshot.state())));
     }
 
-    /** Closes a content that the node has replaced, or leaves that to its last reader. */
+    /** Closes a snapshot that the node has replaced. If backups are reading it, it is closed after the last one. */
     void close(SnapshotContent content) {
         synchronized (this) {
             if (lent.contains(content)) {

@@ -13,10 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the pieces of snapshots that this node sends to others, in order, on a thread that exists only while there
- * are pieces to read. So the loop never waits for a disk.
- * {@link io.sinkron.machine.raft.RaftOptions#snapshotWindowBytes} bounds the waiting pieces for each peer. For one
- * caller's thread.
+ * Reads the pieces of the snapshots that this node sends to other members, so that the event loop never waits for the
+ * disk. The pieces are read in order, on a thread that ends when it is idle.
+ * {@link io.sinkron.machine.raft.RaftOptions#snapshotWindowBytes} limits the queued pieces for each peer. Only one
+ * thread at a time may call this class.
  */
 @NullMarked
 final class SnapshotReader {
@@ -29,7 +29,7 @@ final class SnapshotReader {
     private volatile boolean isStopped;
     private @Nullable SnapshotContent lastUnreadable;
 
-    /** @param ready takes each message with its bytes, on the reading thread */
+    /** @param ready receives each message once its bytes have been read, on the reading thread */
     SnapshotReader(Platform platform, NodeId self, BiConsumer<NodeId, RaftMessage> ready) {
         this.self = self;
         this.ready = ready;
@@ -56,7 +56,7 @@ final class SnapshotReader {
                     piece.to(),
                     piece.message().with(piece.content().read(piece.message().offset(), piece.length())));
         } catch (IOException e) {
-            // The leader sends the piece again when the follower doesn't answer, so the warning would repeat.
+            // Warn only once for each snapshot, because the leader keeps retrying a piece that gets no answer.
             if (lastUnreadable != piece.content()) {
                 lastUnreadable = piece.content();
                 LOG.warn(
@@ -69,7 +69,7 @@ final class SnapshotReader {
         }
     }
 
-    /** Drops the waiting pieces. Done when no piece is being read. */
+    /** Discards the queued pieces. The returned future completes when no piece is being read any more. */
     CompletableFuture<Void> stop() {
         isStopped = true;
         return lastRead;

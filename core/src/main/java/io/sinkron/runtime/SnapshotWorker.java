@@ -11,10 +11,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The snapshot thread: writes and restores snapshots, one task at a time in the given order, at the lowest
- * priority, beside the loop and the log's writes. The node bounds the waiting tasks
- * ({@link io.sinkron.node.NodeEffect.Offload}). A snapshot that can't be written is reported. A committed state
- * that can't be restored is a failure that ends the thread and the node.
+ * The thread that writes and restores snapshots, so that this work delays neither the event loop nor the log's writes.
+ * It runs one task at a time, in order, at the lowest priority. The node limits the number of queued tasks (see
+ * {@link io.sinkron.node.NodeEffect.Offload}). A snapshot that can't be written or read is reported as the task's
+ * result. Any other failure stops the thread and the node.
  */
 @NullMarked
 final class SnapshotWorker implements Runnable {
@@ -27,8 +27,8 @@ final class SnapshotWorker implements Runnable {
 
     /**
      * @param store the store for the snapshots
-     * @param done takes each result, on this thread
-     * @param failed takes the failure, if there is one, on this thread
+     * @param done receives each result, on the snapshot thread
+     * @param failed receives the exception that stops the thread, on the snapshot thread
      */
     @SuppressWarnings("ThreadPriorityCheck") // Only a hint: no progress depends on it.
     SnapshotWorker(String name, LogStore store, Consumer<SnapshotResult> done, Consumer<Throwable> failed) {
@@ -86,7 +86,10 @@ final class SnapshotWorker implements Runnable {
         }
     }
 
-    /** The interrupt of {@link #stop} aborts the present read or write, which is no failure. */
+    /**
+     * Passes a result on, unless the worker was stopped. {@link #stop} interrupts the current read or write, and the
+     * resulting error must not be reported as a failure of the disk.
+     */
     private void report(SnapshotResult result) {
         if (!isStopped) {
             done.accept(result);

@@ -6,12 +6,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Counts the queries that the caches of one executor have given to spare threads. Such caches often share a
- * database, which a burst in several of them must not flood. Thread-safe.
+ * Counts the database queries that several caches run on spare threads, so that further queries can be delayed. A
+ * <em>query</em> is a task such as a cache loader, which {@link Callbacks} moves to a <em>spare</em> thread when the
+ * application's executor is too busy to start it. Each cache has its own {@link Share} of spare threads. But caches
+ * with the same executor often use the same database, and a burst in several of them must not flood it. Thread-safe.
  */
 @NullMarked
 final class SpareTurns {
-    /** A share that waits for a turn asks more often than this. */
+    /**
+     * How long the limit stays in force for all shares after shares have competed for it. A waiting share calls
+     * {@link #hasTurn} more often than this, so the limit holds for as long as the share waits.
+     */
     private static final long ASKING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final int places;
@@ -21,7 +26,11 @@ final class SpareTurns {
 
     private record Queries(int count, long progressNanos) {}
 
-    /** @param hungNanos the queries of a share that has ended none for so long don't count against other shares */
+    /**
+     * @param places the number of queries that competing shares may have in total
+     * @param hungNanos if a share has finished no query for this long, its queries count as hung, and don't hold up
+     *     other shares
+     */
     SpareTurns(int places, long hungNanos, long now) {
         this.hungNanos = hungNanos;
         this.places = places;
@@ -37,7 +46,8 @@ final class SpareTurns {
     }
 
     /**
-     * Returns whether a share may add a query. A share without rivals always may, because it has its own bound.
+     * Returns whether a share may start another query. A share that no other share competes with always may, because
+     * its own size already limits it.
      */
     synchronized boolean hasTurn(String share, long now) {
         int own = 0;

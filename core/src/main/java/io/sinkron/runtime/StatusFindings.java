@@ -21,7 +21,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
-/** Reads the findings that follow from a node's status. They need no report, and end with their cause. */
+/** Derives findings from a node's current status. They aren't stored, so each disappears together with its cause. */
 @NullMarked
 public final class StatusFindings {
     /** The finding of a node that has stopped. */
@@ -60,7 +60,10 @@ public final class StatusFindings {
         return findings;
     }
 
-    /** The usual advice is about pauses, which misleads if the status shows another cause. */
+    /**
+     * Returns the finding for a missing lease. Its default advice is to look for process pauses, so the advice is
+     * replaced if the status points to another cause.
+     */
     private static Finding noLease(NodeStatus status) {
         Finding usual = FindingCode.NO_LEASE.finding("this node has no valid lease");
         if (status.leader().isPresent()) {
@@ -75,7 +78,8 @@ public final class StatusFindings {
                         status.silent().contains(voter) || !status.heard().contains(voter))
                 .toList();
         if (missing.isEmpty() || voters.size() - missing.size() >= Configuration.majority(voters.size())) {
-            // A lease ends, and is logged, some seconds before a member counts as silent.
+            // A majority may be down even so: this finding is logged as soon as the lease expires, which is some
+            // seconds before the status lists an unreachable member as silent.
             return usual.withAction("A lease needs a leader, so check that a majority of the members runs and can be"
                     + " reached. If it does and this repeats, look for pauses of their processes.");
         }
@@ -113,11 +117,13 @@ public final class StatusFindings {
         List<Finding> findings = new ArrayList<>(0);
         for (Finding finding : client.storeFindings()) {
             if (FindingCode.DISK_HANGS.matches(finding)) {
-                // Members add the locks for the sake of older clients.
+                // A member lists the lock service in this finding only because older clients need that. Remove it,
+                // because a hanging disk doesn't make a node unready for locks.
                 findings.add(finding.withServices(EnumSet.of(ServiceKind.QUEUES, ServiceKind.CACHES)));
                 continue;
             }
-            // A member of release 0.2.0 doesn't say which services fail.
+            // A member of release 0.2.0 doesn't say which service's store has failed. If the finding lists several
+            // services, narrow it to those that use an external store.
             boolean isOfBoth = FindingCode.STORE_UNAVAILABLE.matches(finding)
                     && finding.services().size() > 1;
             findings.add(isOfBoth ? finding.withServices(external(status)) : finding);
@@ -126,7 +132,10 @@ public final class StatusFindings {
         return findings;
     }
 
-    /** Returns the services with an external store; both while the cluster moves to its first one. */
+    /**
+     * Returns the services that use an external store. If the settings name none, the cluster is still switching to its
+     * first external store, and both queues and caches are returned.
+     */
     private static Set<ServiceKind> external(NodeStatus status) {
         boolean hasQueues = status.settings().is(Setting.EXTERNAL_QUEUES);
         if (hasQueues == status.settings().is(Setting.EXTERNAL_MEMORY)) {
@@ -135,7 +144,10 @@ public final class StatusFindings {
         return EnumSet.of(hasQueues ? ServiceKind.QUEUES : ServiceKind.CACHES);
     }
 
-    /** Only for a node with a lease, because the status of any other may be old. */
+    /**
+     * Adds the findings about the cluster as a whole. Call it only while the node has a valid lease, because its status
+     * may otherwise be outdated.
+     */
     private static void addOfCluster(NodeStatus status, List<Finding> findings) {
         for (NodeId member : status.group().memberAddresses().keySet()) {
             if (status.view().member(member).isEmpty()) {
@@ -143,7 +155,8 @@ public final class StatusFindings {
             }
         }
         List<NodeId> voters = status.group().votingNodes();
-        // A client counts as ready while it moves to another member, and knows no number meanwhile.
+        // A client still counts as ready while it switches to another member, but it doesn't know meanwhile how many
+        // failures the cluster tolerates.
         boolean isMoving =
                 status.memberState() == MemberState.CLIENT && status.heard().isEmpty();
         if (voters.size() > 1 && status.leader().isPresent() && !isMoving && status.tolerableFailures() == 0) {

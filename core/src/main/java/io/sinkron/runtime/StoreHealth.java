@@ -10,15 +10,19 @@ import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The findings of one service's external store. A store that knows why it can't serve says it better than the failure
- * of a call does, so such a failure is listed only where the store says nothing. Thread-safe.
+ * Produces the findings about one service's external store, such as Redis. The store's own findings explain an outage
+ * better than the error of a failed call does, so that error is listed only if the store itself reports no outage.
+ * Thread-safe.
  */
 @NullMarked
 final class StoreHealth {
-    /** How long a failure counts without another call. An unready node gets no calls that could show the recovery. */
+    /**
+     * How long a failed call is reported if no other call follows. The report has to expire, because a node that isn't
+     * ready may get no calls that could show that the store has recovered.
+     */
     static final long FAILURE_NANOS = Duration.ofSeconds(5).toNanos();
 
-    /** How long after the store's own finding was last seen a failure still belongs to it. */
+    /** For this long after the store last reported an outage, failed calls are still attributed to that outage. */
     static final long LAG_NANOS = Duration.ofSeconds(2).toNanos();
 
     private final ServiceKind service;
@@ -28,7 +32,7 @@ final class StoreHealth {
 
     private long failedAt;
 
-    /** The store's last own findings that stopped the service, and when they were seen. */
+    /** The last findings with which the store reported an outage of the service. They were seen at {@link #causeAt}. */
     private List<Finding> cause = List.of();
 
     private long causeAt;
@@ -53,8 +57,8 @@ final class StoreHealth {
     /**
      * Returns the findings for this service.
      *
-     * @param own what the store says itself
-     * @param refusal why the store has not accepted the cluster yet; empty if it has
+     * @param own the findings that the store itself reports
+     * @param refusal why the store has not accepted this cluster, or empty if it hasn't refused
      */
     synchronized List<Finding> findings(List<Finding> own, String refusal, long now) {
         List<Finding> findings = new ArrayList<>(0);

@@ -23,7 +23,7 @@ public final class SystemClock {
 
     private SystemClock() {}
 
-    /** Returns the time in nanoseconds, of any origin. Takes some 50 ns. Thread-safe. */
+    /** Returns the time in nanoseconds since an arbitrary origin. A call takes about 50 ns. Thread-safe. */
     public static long nanos() {
         return CLOCK.nanos();
     }
@@ -33,7 +33,10 @@ public final class SystemClock {
         return CLOCK.nanosRoundedUp();
     }
 
-    /** Uses a stream, because an interrupted thread can read that as well. */
+    /**
+     * Returns the nanoseconds since Linux booted, including suspensions, or {@link WakefulClock#UNKNOWN}. It reads with
+     * a stream, because a channel would fail if the calling thread is interrupted.
+     */
     private static long sinceBoot() {
         try (InputStream file = new FileInputStream(UPTIME)) {
             String text = new String(file.readAllBytes(), StandardCharsets.US_ASCII);

@@ -6,8 +6,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Repeats a step that starts threads until it succeeds. At the process's limit of threads, {@link Thread#start} throws
- * an {@link OutOfMemoryError}, and there may be room again a moment later. Thread-safe.
+ * Retries an action that starts threads, called the <em>step</em>, until it succeeds. When the process has reached its
+ * limit of threads, {@link Thread#start} throws an {@link OutOfMemoryError}, but it may succeed a moment later.
+ * Thread-safe.
  */
 @NullMarked
 final class ThreadStarts {
@@ -17,18 +18,18 @@ final class ThreadStarts {
     private final Runnable step;
     private final AtomicBoolean isRetryPlanned = new AtomicBoolean();
 
-    /** @param timer runs a step after so many nanoseconds */
+    /** @param timer runs a task after a delay in nanoseconds */
     ThreadStarts(BiConsumer<Long, Runnable> timer, Runnable step) {
         this.timer = timer;
         this.step = step;
     }
 
-    /** Runs the step now, and again later if it gets no thread. */
+    /** Runs the step, and schedules a retry if it fails to start a thread. */
     void attempt() {
         attempt(step);
     }
 
-    /** Runs other code now, and the step later if that code gets no thread. */
+    /** Runs {@code first}. If that fails to start a thread, the step is scheduled as the retry. */
     void attempt(Runnable first) {
         try {
             first.run();
@@ -37,7 +38,10 @@ final class ThreadStarts {
         }
     }
 
-    /** Takes the failure of a pool's worker. Workers start other workers, and die if they can't. */
+    /**
+     * Handles an uncaught exception of a pool's worker by scheduling the step. A worker may start other workers, and
+     * dies if it can't, which could leave queued tasks without a thread.
+     */
     void workerDied(Thread worker, Throwable failure) {
         retryLater();
         worker.getThreadGroup().uncaughtException(worker, failure);

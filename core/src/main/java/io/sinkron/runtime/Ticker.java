@@ -6,10 +6,13 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The thread that tells the cache's lines the time once a millisecond, for {@link io.sinkron.cache.ReadMode#TICK}.
- * It wakes a thousand times a second only while the cache is read by ticks. Otherwise it checks once a second
- * for such reads (until then they read the clock), and it stops ticking after some seconds without a hit. When it
- * ends for any reason, it tells the lines so, because with a stopped time no lease would ever end.
+ * The thread that stores the current time in the cache's {@link LineTable} once a millisecond, which is called a
+ * <em>tick</em>. Reads in the mode {@link io.sinkron.cache.ReadMode#TICK} check the node's lease against that time,
+ * which is cheaper than reading the clock.
+ *
+ * <p>The thread stops ticking after a few seconds without a cache hit. It then checks once a second whether a read has
+ * needed it, and reads use the clock in the meantime. Whenever it stops ticking, it tells the table, because a lease
+ * would never appear to expire if the stored time stood still.
  */
 @NullMarked
 final class Ticker implements Runnable {
@@ -26,7 +29,10 @@ final class Ticker implements Runnable {
         this(name, lines, TICKS_WITHOUT_HITS);
     }
 
-    /** @param idleTicks stops after this many ticks without a hit, or up to twice as many; then checks every half as many */
+    /**
+     * @param idleTicks ticking stops after between this many and twice this many ticks without a cache hit. The thread
+     *     then checks every {@code idleTicks / 2} milliseconds whether it is needed again
+     */
     Ticker(String name, LineTable lines, int idleTicks) {
         this.lines = lines;
         this.idleTicks = idleTicks;
@@ -38,7 +44,7 @@ final class Ticker implements Runnable {
         thread.start();
     }
 
-    /** Ends the thread, which never blocks. */
+    /** Stops the thread and waits briefly for it. A short wait is enough, because the thread does no blocking work. */
     void stop() {
         isStopped = true;
         LockSupport.unpark(thread);
@@ -55,7 +61,7 @@ final class Ticker implements Runnable {
         }
     }
 
-    /** Ticks for as long as there are reads. */
+    /** Updates the time once a millisecond, until the cache has had no hit for {@link #idleTicks} ticks. */
     private void tick() {
         try {
             long hits = lines.stats().hits();

@@ -4,9 +4,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The times at which fencing tokens were issued. Tokens grow with the log, so a few pairs of token and time give
- * the age of any token, on whichever node its lock was granted, and no table of holds is needed. Older pairs are
- * kept less densely: the error is at most a fiftieth of the age.
+ * Estimates when a fencing token was issued, for the metric of how long locks are held. Tokens increase over time, so a
+ * limited number of samples (token and time) gives the approximate age of any token, whichever node acquired the lock.
+ * No record of each held lock is needed. Older samples are thinned out, which causes an error of at most a fiftieth of
+ * the age.
  */
 @NullMarked
 final class TokenTimes {
@@ -42,7 +43,7 @@ final class TokenTimes {
         size = kept;
     }
 
-    /** Returns how long ago a token was issued; negative if that was before this node's start. */
+    /** Returns about how long ago a token was issued, or -1 if the token is older than this node's first sample. */
     long since(long token, long now) {
         if (size == 0 || token < tokens[0]) {
             return -1;

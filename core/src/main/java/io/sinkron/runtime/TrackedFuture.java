@@ -15,44 +15,55 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A stage of a call that notices when the application's code gets the call's result, and when the result can't reach
- * that code any more. Its dependent stages must be of this class, too. Thread-safe.
+ * A future that tracks whether the result of a call reaches the application's code. Some results are <em>grants</em>,
+ * such as a lock or received messages, which must be released if no code ever gets them. In that case the call is
+ * <em>revoked</em>: it is cancelled, and its grant is released (see {@link RevocableFuture}).
+ *
+ * <p>This class wraps the continuations that are attached to it, to notice when they receive the result or can't run.
+ * Subclasses must make their dependent stages instances of this class, too. Thread-safe.
  */
 @NullMarked
 public abstract class TrackedFuture<T> extends CompletableFuture<T> {
     TrackedFuture() {}
 
-    /** Whether the call's result is something to give back, such as a lock. */
+    /** Whether the call's result must be released if no code receives it, as a lock must. */
     public abstract boolean isGrant();
 
     /**
-     * Waits for the result on behalf of a blocking method, which shares this future with no other code. Needs no thread
-     * of the application's executor.
+     * Waits for the result on behalf of a blocking API method, which must be the only user of this future. It works
+     * even if the application's executor has no free thread.
      *
-     * @throws TimeoutException if the node hasn't ended the call some time after its deadline, as it should
+     * @throws TimeoutException if the node still hasn't ended the call some time after the call's deadline
      */
     public abstract T await() throws InterruptedException, ExecutionException, TimeoutException;
 
-    /** Whether a value is the call's result. */
+    /** Whether a value is the call's own result, and not a value from the application or from another stage. */
     abstract boolean isResult(Object value);
 
-    /** Notes that the application's code gets a value, and returns it. Throws if it was revoked a moment ago. */
+    /**
+     * Records that a value is being passed to the application's code, and returns the value. If the value is the call's
+     * result, the call isn't revoked afterwards. Throws if that result has just been revoked.
+     */
     abstract <R> R taken(R value);
 
-    /** Notes that the code that was to get the result will not run. */
+    /** Records that the continuation that was to receive the result will never run, so that a grant is released. */
     abstract void unreachable();
 
-    /** Notes that the code that was to get the result has run with the value of another stage. */
+    /**
+     * Records that a continuation such as that of {@code applyToEither} receives the value of another, faster stage
+     * instead of this call's result.
+     */
     abstract void overtaken();
 
     /**
-     * Ends this stage after a delay, on a thread of the application, because that runs continuations.
+     * Runs {@code end}, which completes this stage, after a delay. It runs on a thread for application code, because
+     * completing a stage runs its continuations.
      *
-     * @return cancels the delay
+     * @return an action that cancels the timer
      */
     abstract Runnable after(long nanos, Runnable end);
 
-    /** Runs a step of the library when this stage is done. */
+    /** Runs an internal action when this stage completes. This doesn't count as receiving the result. */
     final void onEnd(Runnable step) {
         var unused = super.whenComplete((value, error) -> step.run());
     }
@@ -69,7 +80,10 @@ public abstract class TrackedFuture<T> extends CompletableFuture<T> {
         return this;
     }
 
-    /** {@inheritDoc} The JDK's version would bypass {@link #complete}. */
+    /**
+     * {@inheritDoc} The JDK's implementation would bypass {@link #complete}, which subclasses override to revoke the
+     * call.
+     */
     @Override
     public CompletableFuture<T> completeAsync(Supplier<? extends T> supplier, Executor executor) {
         var unused = supplyAsync(supplier, executor).whenComplete((value, error) -> {
@@ -83,8 +97,8 @@ public abstract class TrackedFuture<T> extends CompletableFuture<T> {
     }
 
     /**
-     * Revokes the call if an executor of the application refuses the continuation, because the result would reach no
-     * code.
+     * Wraps an executor of the application, so that {@link #unreachable} is called if it rejects the continuation. The
+     * result would then never reach any code.
      */
     private Executor revokingIfRefused(Executor executor) {
         return code -> {
@@ -118,7 +132,10 @@ public abstract class TrackedFuture<T> extends CompletableFuture<T> {
         return other instanceof TrackedFuture<?> tracked && tracked.isGrant() ? tracked.taken(value) : value;
     }
 
-    /** Gives the grants of this stage and another one back if the stage that combines them fails without them. */
+    /**
+     * Returns {@code both}, the combination of this stage and {@code other}. If the combination fails, any grant of the
+     * two stages that the application hasn't received is released.
+     */
     private <V> CompletableFuture<V> combining(CompletionStage<?> other, CompletableFuture<V> both) {
         for (CompletionStage<?> part : List.of(this, other)) {
             if (part instanceof TrackedFuture<?> tracked && tracked.isGrant()) {
@@ -132,7 +149,7 @@ public abstract class TrackedFuture<T> extends CompletableFuture<T> {
         return both;
     }
 
-    /** For functions that run after success and failure; after a failure there is no result to take. */
+    /** Wraps a function that handles both success and failure. Only on success is the result marked as received. */
     private <R> BiFunction<T, Throwable, R> takingEnd(BiFunction<? super T, Throwable, ? extends R> function) {
         return (value, error) -> function.apply(error == null ? taken(value) : value, error);
     }
@@ -141,7 +158,10 @@ public abstract class TrackedFuture<T> extends CompletableFuture<T> {
         return (value, error) -> action.accept(error == null ? taken(value) : value, error);
     }
 
-    /** The value is this call's or that of another stage, which was faster. In that case this call is revoked. */
+    /**
+     * Wraps a function that gets the value of whichever of two stages completes first. If the other stage wins,
+     * {@link #overtaken} is called, because the function will never get this call's result.
+     */
     private <R> Function<T, R> takingFirst(Function<? super T, R> function) {
         return value -> {
             if (!isResult(value)) {

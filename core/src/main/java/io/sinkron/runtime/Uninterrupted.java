@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Waits that an interrupt doesn't end. A node must be able to close on any thread, such as a worker's after
- * {@code shutdownNow()}; the thread's interrupt flag is set again afterwards.
+ * Methods that keep waiting when the thread is interrupted, and restore its interrupt flag afterwards. They let a node
+ * be closed even on an interrupted thread, such as a pool's worker after {@code shutdownNow()}.
  */
 @NullMarked
 final class Uninterrupted {

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
  * Waits for futures without running other tasks on the calling thread.
  *
  * <p>On a worker of the common pool, {@link CompletableFuture#join} and {@link CompletableFuture#get} run the pool's
- * other tasks, which then share the caller's transaction and locks. They also throw in a pool that can add no thread.
- * These waits take real time; services wait with {@link Platform#await}, so that they can be simulated.
+ * other tasks, which then share the caller's transaction and locks. They also throw in a pool that can't add a thread.
+ * The methods of this class avoid both problems. They always wait in real time, so code that must also run in the
+ * simulator uses {@link Platform#await} instead.
  */
 @NullMarked
 public final class Waits {
@@ -43,7 +44,11 @@ public final class Waits {
         return future.get();
     }
 
-    /** The library's own futures wait safely, and then need no thread of the application's executor. */
+    /**
+     * Whether the caller must wait with {@link #await} before it asks the future for its result. A
+     * {@link TrackedFuture} is exempt: its own methods wait safely, and work even if the application's executor is
+     * busy.
+     */
     private static boolean mustAwait(CompletableFuture<?> future) {
         return !(future instanceof TrackedFuture) && !future.isDone();
     }
@@ -60,12 +65,13 @@ public final class Waits {
         }
         CompletableFuture<Void> givenUp = new CompletableFuture<>();
         Parking parking = new Parking(nanos);
-        // The end of anyOf removes this step from the future, for which a thread may wait any number of times.
+        // Completing givenUp makes anyOf unregister its callback from the future. Otherwise, repeated waits that time
+        // out would pile up callbacks on the same future.
         var unused = CompletableFuture.anyOf(future, givenUp).whenComplete((value, error) -> parking.wake());
         try {
             ForkJoinPool.managedBlock(parking);
         } catch (InterruptedException | RuntimeException | OutOfMemoryError noSubstitute) {
-            // The pool can't replace this thread, or is stopping.
+            // The pool can't add a thread to compensate for this one, or is stopping. Wait without its help.
             parking.block();
         }
         if (future.isDone()) {

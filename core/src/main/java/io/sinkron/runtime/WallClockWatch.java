@@ -6,17 +6,20 @@ import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
-/** Tells when the wall clock of a member or a client is far from the cluster's time. Thread-safe. */
+/** Reports a finding while the wall clock of a member or a client is far from the cluster time. Thread-safe. */
 @NullMarked
 final class WallClockWatch {
     private static final long BEGINS_MILLIS = Duration.ofMinutes(1).toMillis();
 
-    /** Lower, so that a gap near the limit doesn't begin and end the finding again and again. */
+    /**
+     * The gap at which the finding ends. It is lower than {@link #BEGINS_MILLIS}, so that a gap near that limit doesn't
+     * make the finding come and go.
+     */
     private static final long ENDS_MILLIS = Duration.ofSeconds(50).toMillis();
 
     private volatile long offMillis;
 
-    /** Compares the two times of one moment. Call it only while the node knows the cluster's time. */
+    /** Compares simultaneous readings of both clocks. Call it only while the node's cluster time is reliable. */
     void observe(long wallMillis, long clusterMillis) {
         long gap = wallMillis - clusterMillis;
         offMillis = Math.abs(gap) > (offMillis == 0 ? BEGINS_MILLIS : ENDS_MILLIS) ? gap : 0;
