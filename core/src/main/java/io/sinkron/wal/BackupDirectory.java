@@ -17,11 +17,11 @@ import java.util.zip.CheckedInputStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Saves a backup as a data directory with one snapshot. The directory belongs to another cluster than its snapshot, so
- * no node starts on it before it is restored.
+ * Saves a backup as a data directory with one snapshot. The directory gets a random cluster id that differs from the
+ * snapshot's, so that no node can start on it until it has been restored.
  *
- * <p>The files are written to a subdirectory, and move up once they have been read back. A process that is killed
- * leaves that subdirectory, which the next attempt empties.
+ * <p>The files are written to a subdirectory, and are moved into the directory itself once they have been read back
+ * successfully. If the process is killed, the subdirectory remains, and the next attempt deletes it.
  */
 @NullMarked
 public final class BackupDirectory {
@@ -33,9 +33,10 @@ public final class BackupDirectory {
     private BackupDirectory() {}
 
     /**
-     * Saves a backup, and returns the index of its last entry. Leaves nothing if it fails.
+     * Saves a backup, and returns the index of the last log entry that it includes. If saving fails, the files that
+     * were written are deleted.
      *
-     * @param owner returns the directory's owner for the cluster's name
+     * @param owner maps the name of the backup's cluster to the owner that is recorded in the directory
      */
     @SuppressWarnings("try") // The disk is closed early before its directory is deleted.
     public static long save(InputStream backup, Path directory, UnaryOperator<String> owner) throws IOException {
@@ -46,7 +47,7 @@ public final class BackupDirectory {
         CheckedInputStream in = BackupFormat.checked(backup);
         BackupFormat.Head head = BackupFormat.readHead(in);
         Path unfinished = directory.resolve(UNFINISHED);
-        // The lock keeps a second backup out of the directory.
+        // Lock the directory, so that no other backup can write to it at the same time.
         try (FileDisk target = FileDisk.open(directory)) {
             target.lock();
             requireEmpty(directory);

@@ -20,8 +20,9 @@ import java.util.zip.CheckedInputStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A backup as one stream of bytes. Numbers have 8 bytes, lengths and checksums 4, all big-endian. Both directions hold
- * one piece in memory.
+ * Writes and reads a backup, which is a snapshot encoded as one stream of bytes. Numbers have 8 bytes, lengths and
+ * checksums have 4, and all are big-endian. Neither writing nor reading holds more than one piece of the state in
+ * memory.
  *
  * <pre>
  *   backup = "SINKBAK1", index, term, stamp, clock gap, size of the state,
@@ -39,7 +40,7 @@ public final class BackupFormat {
 
     private BackupFormat() {}
 
-    /** All that precedes the state. */
+    /** The header of a backup, which consists of all the fields before the state. */
     record Head(
             long index,
             long term,
@@ -50,7 +51,7 @@ public final class BackupFormat {
             Bytes config) {}
 
     /**
-     * Returns the backup of a snapshot, which is read as the bytes are asked for.
+     * Returns a stream with the backup of a snapshot. The snapshot is read piece by piece as the stream is consumed.
      *
      * @param closed runs once, when the stream is closed
      */
@@ -66,7 +67,7 @@ public final class BackupFormat {
         return new Source(head.putInt((int) sum.getValue()).flip(), snapshot.state(), closed);
     }
 
-    /** Returns the stream with the checksum that {@link #readHead} and {@link #readState} need. */
+    /** Wraps a stream so that it computes the running checksum that {@link #readHead} and {@link #readState} verify. */
     static CheckedInputStream checked(InputStream backup) {
         return new CheckedInputStream(backup, new CRC32C());
     }
@@ -106,7 +107,7 @@ public final class BackupFormat {
         return Bytes.wrap(bytes);
     }
 
-    /** Copies the state after the head into a sink, and finishes that if the checksum is right. */
+    /** Copies the state that follows the header into a sink, verifies the checksum, and returns the new snapshot. */
     static StoredSnapshot readState(CheckedInputStream backup, Head head, SnapshotSink sink) throws IOException {
         DataInputStream in = new DataInputStream(backup);
         try {
@@ -128,7 +129,7 @@ public final class BackupFormat {
         }
     }
 
-    /** For one reading thread; any thread may close it. */
+    /** The stream that produces a backup's bytes. Only one thread may read it, but any thread may close it. */
     private static final class Source extends InputStream {
         private final SnapshotContent state;
         private final Runnable closed;
@@ -181,9 +182,12 @@ public final class BackupFormat {
             return true;
         }
 
-        /** Reads on a thread of its own: an interrupt of the reading thread would close the node's file. */
+        /**
+         * Reads the next piece of the state on a separate thread. An interrupt of the caller during the read would
+         * otherwise close the snapshot's file channel, which the node still uses.
+         */
         private Bytes nextPiece() throws IOException {
-            // FutureTask.get looks at the flag only if it has to wait.
+            // Check for an interrupt here, because FutureTask.get checks only if it has to wait.
             if (Thread.currentThread().isInterrupted()) {
                 throw interrupted();
             }

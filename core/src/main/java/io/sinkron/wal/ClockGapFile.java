@@ -7,8 +7,9 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The file that says by how many milliseconds this machine's wall clock was ahead of the cluster's time, as a decimal
- * number; negative if it was behind, which release 0.3.0 reads as 0. It is no part of the log: releases that don't know it ignore it, and operators may delete it.
+ * Reads and writes the file that records how many milliseconds this machine's wall clock was ahead of the cluster time.
+ * The file holds a decimal number, which is negative if the clock was behind. Release 0.3.0 reads a negative number as
+ * 0. The file is not part of the log: older releases ignore it, and operators may delete it.
  */
 @NullMarked
 final class ClockGapFile {
@@ -17,7 +18,7 @@ final class ClockGapFile {
 
     private ClockGapFile() {}
 
-    /** Returns 0 if there is no file, or no number in it. */
+    /** Returns the recorded milliseconds, or 0 if the file is missing or doesn't contain a number. */
     static long read(Disk disk) throws IOException {
         if (!disk.list().contains(NAME)) {
             return 0;

@@ -31,12 +31,15 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 public final class FileRetry {
-    /** The usual limit for retries, which is about as long as the idle connections of a server last. */
+    /**
+     * The default time limit for retries. It is about as long as a server keeps idle connections open, so their file
+     * descriptors may be freed within this time.
+     */
     public static final Duration PATIENCE = Duration.ofSeconds(60);
 
     static final boolean IS_WINDOWS = System.getProperty("os.name", "").startsWith("Windows");
 
-    /** Tries once. */
+    /** An instance that never retries. */
     static final FileRetry NONE = new FileRetry(Duration.ZERO, IS_WINDOWS);
 
     private static final Logger LOG = LoggerFactory.getLogger(FileRetry.class);
@@ -60,7 +63,7 @@ public final class FileRetry {
         return retry;
     }
 
-    /** Allows or forbids retries. Forbidding them fails the calls that are waiting. */
+    /** Allows or forbids retries. Once they are forbidden, a call that is waiting to retry throws its last failure. */
     void allow(boolean allowed) {
         isAllowed = allowed;
     }
@@ -86,12 +89,12 @@ public final class FileRetry {
         }
     }
 
-    /** Opens a file, waiting if necessary. */
+    /** Runs an attempt to open a file, and retries it if the process may have too many open files. */
     <T> T open(Path path, Attempt<T> opening) throws IOException {
         return retry("open", path, opening, FileRetry::isUnclassified);
     }
 
-    /** Renames or deletes a file, waiting if necessary. */
+    /** Runs an attempt to rename or delete a file, and retries it on Windows if the file may be in use. */
     void change(String verb, Path path, Attempt<?> change) throws IOException {
         retry(verb, path, change, failure -> isWindows && mayBeInUse(failure));
     }
@@ -101,9 +104,10 @@ public final class FileRetry {
     }
 
     /**
-     * Windows reports an open file in three ways. Renaming or deleting the file is a sharing violation, which has no
-     * exception class. Replacing the file, or renaming its directory, is denied. If the file could be deleted, it may
-     * stay in its directory until it is closed.
+     * Whether a failure may mean that another program has the file open, which Windows reports in three ways. Renaming
+     * or deleting the file is a sharing violation, which has no exception class of its own. Replacing the file, or
+     * renaming its directory, fails with "access denied". And a deleted file may stay in its directory until it is
+     * closed, so deleting the directory fails with "not empty".
      */
     private static boolean mayBeInUse(FileSystemException failure) {
         return isUnclassified(failure)

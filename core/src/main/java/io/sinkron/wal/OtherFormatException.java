@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
-/** A directory holds the log of a release with another format. It isn't damaged, and no file was changed. */
+/**
+ * Thrown if a data directory holds a log in a format that this release can't read. The log isn't damaged, and no file
+ * was changed.
+ */
 @NullMarked
 public final class OtherFormatException extends IOException {
     private static final long serialVersionUID = 1L;
@@ -29,7 +32,7 @@ public final class OtherFormatException extends IOException {
                 : "Start the release that wrote it";
     }
 
-    /** Throws if any segment among the files begins with a valid head of another format. */
+    /** Throws if any log segment among the named files has a valid header with another format version. */
     static void check(Disk disk, List<String> names) throws IOException {
         for (int number : SegmentFiles.numbers(names)) {
             String name = SegmentFiles.name(number);
