@@ -34,33 +34,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes from main memory what emptied and destroyed caches leave there. The node that ends a generation
- * {@linkplain #sweep sweeps} its keys. Whatever escapes that is found by a <em>search</em>, which compares each key of
- * main memory with the descriptor of its cache, and so needs no record of what is left to do:
+ * Removes the entries of cleared and destroyed caches from main memory, the store that holds all cache entries. Each
+ * entry's key contains its cache's <em>generation</em>, and clearing the cache raises the generation in its
+ * {@link CacheDescriptor}, which makes the old entries unreachable.
+ *
+ * <p>The node that ends a generation {@linkplain #sweep sweeps} it, which means that it removes that range of keys.
+ * Entries that a sweep misses are found by a <em>search</em>. A search compares every key in main memory with its
+ * cache's descriptor, so it needs no record of unfinished sweeps. It runs in these cases:
  *
  * <ul>
- * <li>The leader searches in every new view, because a node that stops or restarts has changed the view, and at every
+ * <li>The leader searches in every new membership view, because a node may have stopped during a sweep, and at every
  *   new feature level.
- * <li>A node searches if it has too many sweeps, if one fails, and an hour after a sweep: no call lasts that long, so
+ * <li>A node searches if it has too many sweeps, if one fails, and an hour after a sweep. No call lasts that long, so
  *   by then the last write of an old generation has arrived.
- * <li>A member searches in place of a client, and when it loses a client that has ended a generation.
+ * <li>A member searches on behalf of a client, and when it loses a client that has ended a generation.
  * </ul>
  *
- * Thread-safe.
+ * <p>Thread-safe.
  */
 @NullMarked
 final class CacheCollector {
     private static final Logger LOG = LoggerFactory.getLogger(CacheCollector.class);
 
-    /** The time between two checks for a due search. Within it, all nodes write their changed lines back. */
+    /**
+     * The time between two checks for a due search, and between the two passes of a sweep. It is long enough for all
+     * nodes to write their modified entries back to main memory.
+     */
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long LATE_NANOS = TimeUnit.HOURS.toNanos(1);
 
-    /** The pause between two steps, for the others that use main memory. */
+    /** The pause between two pages of a sweep or search, which lets other requests use main memory. */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    /** In Redis each sweep looks at all keys, and one search does that for all caches. */
+    /** The most concurrent sweeps. In Redis each sweep scans all keys, so one search is cheaper than more sweeps. */
     private static final int MAX_SWEEPS = 16;
 
     private static final CallOptions STEP = CallOptions.DEFAULT.within(Duration.ofSeconds(30));
@@ -80,7 +87,7 @@ final class CacheCollector {
         this.lines = lines;
     }
 
-    /** Starts the collector of a node. It ends with the node. */
+    /** Starts a node's collector, which runs until the node stops. */
     static CacheCollector start(LineCalls lines) {
         CacheCollector collector = new CacheCollector(lines);
         collector.plan();
@@ -100,10 +107,10 @@ final class CacheCollector {
     }
 
     /**
-     * Removes a cache's entries of the generations below this one: at once, and again when the nodes have written
-     * back theirs.
+     * Removes a cache's entries whose generation is lower than {@code below}. It does so in two passes: immediately,
+     * and again after the nodes have had time to write their modified entries back.
      *
-     * @return completes when the first round is over or left to a search
+     * @return a future that completes after the first pass, or immediately if a search replaces the sweep
      */
     CompletableFuture<Void> sweep(String cache, long below) {
         if (!beginsSweep()) {
@@ -138,7 +145,7 @@ final class CacheCollector {
         }
     }
 
-    /** Asks for a search: the next check begins one, and the check after that another for the late write-backs. */
+    /** Requests a search at each of the next two checks. The second one finds entries that were written back late. */
     synchronized void search() {
         searchesDue = 2;
     }
@@ -184,7 +191,7 @@ final class CacheCollector {
         searchesDue = Math.max(searchesDue, isDone ? 0 : 1);
     }
 
-    /** Removes those of the keys that no call can name any more. */
+    /** Removes those of the listed keys that belong to an old generation or to a destroyed cache. */
     private CompletableFuture<Void> collect(List<Bytes> keys) {
         Map<String, List<Bytes>> byCache = new TreeMap<>();
         for (Bytes key : keys) {
@@ -193,8 +200,8 @@ final class CacheCollector {
                 byCache.computeIfAbsent(cache, name -> new ArrayList<>()).add(key);
             }
         }
-        // The descriptor is read after the keys were listed. It is written through before any entry of its generation
-        // is written, so it is at least as new as all of them.
+        // Read the descriptor after listing the keys. A descriptor reaches main memory before any entry of its
+        // generation is written, so the one that is read here is at least as new as all listed entries.
         boolean isTimed = lines.isTimed();
         return CompletableFuture.allOf(byCache.entrySet().stream()
                 .map(cache -> ask(new Peek(CacheKeys.generationKey(cache.getKey())), Fetched.class)
@@ -202,7 +209,13 @@ final class CacheCollector {
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    /** At level 1 a cache keeps its descriptor when it is destroyed, so an absent one proves nothing. */
+    /**
+     * Removes the obsolete keys of one cache.
+     *
+     * @param stored the cache's descriptor in main memory
+     * @param isTimed whether the feature level is at least 2. Only then does a missing descriptor mean that the cache
+     *     was destroyed, because at level 1 a destroyed cache keeps its descriptor
+     */
     private CompletableFuture<Void> collect(List<Bytes> keys, MemoryValue stored, boolean isTimed) {
         Optional<CacheDescriptor> descriptor =
                 stored.deleted() ? Optional.empty() : Optional.of(CacheDescriptor.decode(stored.value()));
@@ -215,7 +228,7 @@ final class CacheCollector {
                 }
             } else if (isTimed
                     && descriptor.filter(CacheDescriptor::isDestroyed).isPresent()) {
-                // Refused for its version if the cache was founded again meanwhile.
+                // Delete the destroyed cache's descriptor. The version check fails if the cache was created again.
                 Delete delete = new Delete(key, stored.version(), Durability.WRITE_THROUGH, Optional.empty());
                 removals.add(lines.inside(
                         delete,
@@ -230,7 +243,7 @@ final class CacheCollector {
         return pages(cursor -> ask(new Sweep(from, to, cursor), Swept.class).thenApply(Swept::cursor));
     }
 
-    /** Takes steps, each from a cursor to the next, until that is empty. */
+    /** Calls {@code step} for one page after another, passing it the last cursor, until it returns an empty cursor. */
     private CompletableFuture<Void> pages(Function<String, CompletableFuture<String>> step) {
         CompletableFuture<Void> end = new CompletableFuture<>();
         page(step, "", end);

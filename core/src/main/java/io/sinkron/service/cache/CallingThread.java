@@ -13,12 +13,13 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs code of a blocking call on the very thread that waits for the call. So a loader sees the transaction, the security context and the locks of its caller. Code that comes when the
- * thread no longer waits runs on the application's executor, since other callers may wait for it as well. Thread-safe.
+ * Runs application code, such as a cache loader, on the thread that is blocked in the call that needs it. The code
+ * therefore sees its caller's transaction, security context and locks. Code that is submitted after the thread has
+ * stopped waiting runs on the application's executor, because other callers may need its result too. Thread-safe.
  */
 @NullMarked
 final class CallingThread {
-    /** A chain of causes may be a circle. */
+    /** Limits the walk through an exception's causes, because they may form a cycle. */
     private static final int MAX_CAUSES = 64;
 
     private final Callbacks callbacks;
@@ -31,7 +32,7 @@ final class CallingThread {
         this.callbacks = callbacks;
     }
 
-    /** Runs code on the calling thread, or on the executor if that thread has gone. */
+    /** Runs code on the calling thread, or on the executor if that thread has stopped waiting. */
     void run(Runnable code, long beginBy) {
         boolean isLate;
         synchronized (this) {
@@ -48,25 +49,30 @@ final class CallingThread {
     }
 
     /**
-     * Whether code that has just ended on the current thread ran for this caller, and was interrupted. Libraries report
-     * that in exceptions of their own. An {@link java.io.InterruptedIOException} alone doesn't count, because a socket's
-     * timeout is one.
+     * Returns whether the code that has just ended ran on the calling thread and was interrupted. Libraries often wrap
+     * an interrupt in their own exceptions, so the causes are checked too. An {@link java.io.InterruptedIOException}
+     * alone doesn't count, because a socket timeout is also of that type.
      *
-     * @param thrown null if the code has returned
+     * @param thrown the code's exception; null if it returned normally
      */
     boolean wasInterrupted(@Nullable Throwable thrown) {
-        // One catch block often takes both an IOException and an InterruptedException, and sets the flag for either.
+        // The interrupt flag doesn't count after a timeout or a failed connect, because applications often catch
+        // IOException and InterruptedException in one block, and set the flag for either.
         return thread.equals(Thread.currentThread())
                 && (isFromInterrupt(thrown) || (thread.isInterrupted() && !hasCause(thrown, CallingThread::isOfStore)));
     }
 
-    /** Whether a failure has a cause that only an interrupt brings about. */
+    /** Whether the failure or one of its causes is an exception that only an interrupt produces. */
     static boolean isFromInterrupt(@Nullable Throwable thrown) {
         return hasCause(
                 thrown, cause -> cause instanceof InterruptedException || cause instanceof ClosedByInterruptException);
     }
 
-    /** The timeouts of sockets, HTTP, JDBC and futures have no common type, and core doesn't read their modules. */
+    /**
+     * Whether an exception is a failed connect or a timeout, as from the application's database. Timeouts are
+     * recognized by name, because those of sockets, HTTP and JDBC have no common type, and this module doesn't depend
+     * on all of their modules.
+     */
     private static boolean isOfStore(Throwable cause) {
         return cause instanceof ConnectException || cause.getClass().getName().endsWith("TimeoutException");
     }
@@ -82,7 +88,7 @@ final class CallingThread {
         return false;
     }
 
-    /** The call has ended: its thread needn't wait any more. */
+    /** Notes that the call has ended, so that the calling thread stops waiting for tasks. */
     void end() {
         synchronized (this) {
             isOver = true;
@@ -107,7 +113,10 @@ final class CallingThread {
         }
     }
 
-    /** Runs submitted tasks on the calling thread until the call ends or the thread is interrupted. The interrupt flag stays set. */
+    /**
+     * Runs submitted tasks on the calling thread until the call ends or the thread is interrupted. After an interrupt,
+     * the thread's interrupt flag stays set.
+     */
     void help() {
         try {
             for (Runnable next = next(); next != null; next = next()) {
@@ -117,7 +126,7 @@ final class CallingThread {
             Thread.currentThread().interrupt();
         }
         end();
-        // Nothing is added any more.
+        // Pass the remaining tasks to the executor. No lock is needed, because nothing is added after end().
         given.forEach(code -> callbacks.run(code, callbacks.platform().nanos()));
     }
 }

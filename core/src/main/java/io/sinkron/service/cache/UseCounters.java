@@ -14,10 +14,10 @@ import org.slf4j.LoggerFactory;
 final class UseCounters {
     private static final Logger LOG = LoggerFactory.getLogger(UseCounters.class);
 
-    /** Reads that this node has answered alone. */
+    /** Reads that this node has answered from its local copy. */
     final LongAdder localHits = new LongAdder();
 
-    /** Other reads that have found a value. */
+    /** Reads that have found a value, but not in a local copy. */
     final LongAdder remoteHits = new LongAdder();
 
     final LongAdder misses = new LongAdder();
@@ -37,7 +37,7 @@ final class UseCounters {
         this.maxComputeNanos = maxComputeNanos;
     }
 
-    /** The function of a computed update has taken so long. The first slow one is logged, the second, the fourth, the eighth… */
+    /** Counts a compute function if it took longer than its key stays locked. Logs the 1st, 2nd, 4th, 8th, etc. */
     void computed(long nanos) {
         if (nanos <= maxComputeNanos) {
             return;
@@ -54,7 +54,7 @@ final class UseCounters {
         }
     }
 
-    /** An entry is loaded anew because it doesn't decode. The first is logged, the second, the fourth… */
+    /** Counts an entry that is reloaded because it can't be decoded. Logs the 1st, 2nd, 4th, 8th, etc. */
     void undecodable(CodecException failure) {
         long count = undecodable.incrementAndGet();
         if (Long.bitCount(count) == 1) {
@@ -76,7 +76,7 @@ final class UseCounters {
         }
     }
 
-    /** A refresh has failed, which no caller sees. The first is logged, the second, the fourth… */
+    /** Counts a failed background refresh. No caller sees the failure, so this logs the 1st, 2nd, 4th, 8th, etc. */
     void refreshFailed(Throwable failure) {
         long count = failedRefreshes.incrementAndGet();
         if (Long.bitCount(count) == 1) {
@@ -93,7 +93,7 @@ final class UseCounters {
         (isLocal ? localHits : remoteHits).increment();
     }
 
-    /** @param local the reads that found a value and that this node answered alone */
+    /** @param local the number of reads that this node has answered from its local copy */
     CacheStatistics statistics(long local, long evictions, long size, long missedEvents) {
         return new CacheStatistics(
                 local + remoteHits.sum(),

@@ -32,15 +32,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes writes to the user's own store, after the cache has them and before the call returns.
+ * Passes a cache's writes to its {@link CacheWriter}, which updates the application's database (the <em>store</em>).
+ * The writer runs after the cache has applied the write, and before the call returns. A {@code line} in this class is
+ * an entry's internal key, which includes the cache's generation. Clearing the cache starts a new generation.
  *
- * <p>The race is a load between the two steps: it reads the store before the write, and would cache the old value if the cache's new one is gone by then. So a removal
- * holds the key's claim while the store removes, which makes loads wait. After each call of the writer the key is <em>settled</em>: a loaded value, or one being loaded,
- * is dropped and loaded again. A value that was put stays.
+ * <p>A load can race with a write: it reads the store before the writer has run, and caches the old value if the cache
+ * doesn't hold the new one. A removal therefore holds the key's <em>claim</em> while the writer runs, which is a marker
+ * in the cache that makes loads wait. After any other call of the writer, the key is <em>settled</em>: a loaded value
+ * or a load in progress is discarded, while a value that was put stays.
  *
- * <p>The removal and its claim are two requests, so a load can come between them, and an update of the loaded value
- * stays like any other put. Closing that gap needs a change that removes and claims in one step, which a client can't
- * send. Thread-safe.
+ * <p>The removal and its claim are two requests, so a load can come between them. If the loaded value is then updated,
+ * the result stays in the cache like any other put. Closing that gap would need a request that removes and claims in
+ * one step, which a client can't send. Thread-safe.
  */
 @NullMarked
 @SuppressWarnings("FutureReturnValueIgnored") // thenCompose takes the futures that handle returns
@@ -49,7 +52,7 @@ final class WriteThrough<K, V> {
 
     private static final Duration CLAIM_MARGIN = Duration.ofSeconds(2);
 
-    /** How many loads a removal throws away before it does without the claim. */
+    /** How often a removal retries its claim after a load or a clear got in the way, before it proceeds without one. */
     private static final int MAX_ROUNDS = 16;
 
     private final CacheParts<K, V> parts;
@@ -78,10 +81,11 @@ final class WriteThrough<K, V> {
     }
 
     /**
-     * Stores a value that the cache has. If the writer fails, the write is taken back.
+     * Passes a value that was written to the cache on to the writer. If the writer fails, the value is removed from the
+     * cache again.
      *
-     * @param stored the bytes of its line
-     * @param value decodes it, on a thread of the application
+     * @param stored the value as the cache stores it
+     * @param value decodes the value; called on the writer's thread
      */
     CompletableFuture<Void> written(
             Operation<?> caller, Labelled<K> key, Bytes line, Bytes stored, Supplier<V> value, long version) {
@@ -97,8 +101,9 @@ final class WriteThrough<K, V> {
     }
 
     /**
-     * Ends the repetition of an update whose value the cache no longer has. Its first call may not have reached the
-     * store, so the value that has replaced it goes there for both. Without such a value, nobody knows what the store has.
+     * Completes a retry of an idempotent update whose value is not in the cache any more. The first attempt may not
+     * have reached the store, so the key's current value is passed to the writer instead. If the key is absent or has a
+     * loaded value, the call fails with an unknown outcome.
      */
     CompletableFuture<Void> overtaken(Operation<?> caller, Labelled<K> key, Bytes line) {
         return update(line, (present, now) -> new Change.Keep()).thenCompose(later -> {
@@ -112,9 +117,10 @@ final class WriteThrough<K, V> {
         });
     }
 
-    /** Removes a key that the cache hasn't got any more, or never had. */
+    /** Passes the removal of a key on to the writer, whether or not the cache had the key. */
     CompletableFuture<Void> removed(Operation<?> caller, Labelled<K> key, Updated removal) {
-        // A repetition keeps the first version: a new one would remove what was written in between.
+        // A retry passes the first attempt's version to the writer, because with a newer version the store would also
+        // delete values that were written between the attempts.
         return removal.repeated()
                 ? delete(caller, key, removal.key(), removal.version(), false)
                 : removed(caller, key, removal.key(), removal.version(), MAX_ROUNDS);
@@ -159,8 +165,8 @@ final class WriteThrough<K, V> {
     }
 
     /**
-     * Releases a removal's claim. Another write of the key may have ended the claim early, and a load may then have
-     * brought the value that the store was about to remove.
+     * Releases a removal's claim. If another write has ended the claim early, the key is settled, because a load may
+     * then have cached the value that the store was about to delete.
      */
     private CompletableFuture<?> unclaim(Bytes line, long version) {
         return parts.lines()
@@ -169,7 +175,10 @@ final class WriteThrough<K, V> {
                         answer -> answer instanceof ClaimLost ? settle(line) : CompletableFuture.completedFuture(null));
     }
 
-    /** The store has it, but what the cache has is not known: perhaps what a load has brought from before. */
+    /**
+     * Completes a call whose writer has succeeded. If settling the key has failed, the outcome is reported as unknown,
+     * because the cache may still hold an older value from a concurrent load.
+     */
     private static @Nullable Void done(@Nullable Throwable unsettled) {
         if (unsettled != null) {
             throw new IndeterminateException(new Refusal.OutcomeUnknown(
@@ -180,7 +189,10 @@ final class WriteThrough<K, V> {
         return null;
     }
 
-    /** If the cache was emptied while the store was called, then its new generation may have loaded what the store had before. */
+    /**
+     * Waits for {@code before}, and then settles the key in the cache's new generation if the cache was cleared while
+     * the writer ran. The new generation may have loaded the store's old value.
+     */
     private CompletableFuture<?> settled(Bytes line, CompletableFuture<?> before) {
         long then = CacheKeys.generation(line);
         return before.thenCompose(done -> parts.generation()
@@ -193,7 +205,7 @@ final class WriteThrough<K, V> {
         return parts.generation().line(generation, CacheKeys.visible(line));
     }
 
-    /** Throws away what a load has brought or is about to bring. */
+    /** Removes the key's loaded value and cancels a load in progress. A value that was put stays. */
     private CompletableFuture<Updated> settle(Bytes line) {
         return update(
                 line,
@@ -201,7 +213,10 @@ final class WriteThrough<K, V> {
                         present.filter(WriteThrough::isPut).isPresent() ? new Change.Keep() : new Change.Remove());
     }
 
-    /** As {@link #settle}, and throws away this value, which a renewal may have given another version since. */
+    /**
+     * Like {@link #settle}, but also removes the value that the writer failed to store. That value is recognized by its
+     * bytes as well as its version, because extending its expiry gives it a new version.
+     */
     private CompletableFuture<Updated> takeBack(Bytes line, Bytes stored, long version) {
         long hash = EntryFormat.hash(EntryFormat.encodedIn(stored));
         return update(
@@ -224,7 +239,7 @@ final class WriteThrough<K, V> {
                 .ask(ownCall(), parts.update(line, updater), answer -> Refusals.expect(answer, Updated.class));
     }
 
-    /** A started write is finished independently of the user's call, which may have timed out. */
+    /** Starts an operation with its own deadline, so that a write is completed even if the user's call times out. */
     private Operation<?> ownCall() {
         return parts.lines().begin(parts.config().timeout()).prepaid();
     }
