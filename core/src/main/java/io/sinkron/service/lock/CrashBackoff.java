@@ -14,20 +14,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Spaces out the runs with which new timers make up for one tick, if these runs die with their processes. Otherwise a
- * job that kills its process would do so again after each restart.
+ * Delays the catch-up runs of a job that keeps crashing its process. A <em>tick</em> is a time at which the job is due,
+ * and a newly started timer catches up on a tick that is still unfinished. Without a delay, a job that kills its
+ * process would do so again immediately after each restart.
  *
- * <p>A run is counted in the cluster before it begins, and the count is deleted however the run ends. So a count that
- * a timer finds under the job's lock is the number of runs that have died.
+ * <p>Each run increments a counter in the cluster before it begins, and deletes the counter when it returns or throws.
+ * The count that a timer finds while it holds the job's lock is therefore the number of runs that have crashed.
  */
 @NullMarked
 final class CrashBackoff {
     private static final Logger LOG = LoggerFactory.getLogger(JobTimer.class);
 
-    /** From the start of a run that has died to the start of the next. The last pause repeats. */
+    /** The time from the start of a crashed run to the start of the next, by number of crashes. The last repeats. */
     private static final long[] PAUSE_MINUTES = {1, 4, 16, 60};
 
-    /** A close gives a job one second for all its last steps. */
+    /** How long {@link #forget} waits. It is short, because a closing node gives a job only a second to clean up. */
     private static final Duration FORGET_PATIENCE = Duration.ofMillis(500);
 
     private final Calls calls;
@@ -50,7 +51,8 @@ final class CrashBackoff {
     }
 
     /**
-     * Counts a run, under the job's lock. A run that can't be counted, as in a full store, may begin all the same.
+     * Counts a run that is about to begin, unless it must still wait after a crash. The caller holds the job's lock. If
+     * the counter can't be updated, for example because the cluster is full, the run may begin anyway.
      *
      * @return empty if the run may begin; otherwise the rest of the pause, and the run is not counted
      */
@@ -63,7 +65,7 @@ final class CrashBackoff {
                 return pause;
             }
             if (deaths == AttemptCount.LIMIT) {
-                // The count can't grow, and the same number is recorded again only after a deletion.
+                // Delete the counter first, because it is at its limit and won't record the same number twice.
                 administration.forgetTick(count.name());
             }
             count.record(locks, tick, Math.min(deaths + 1, AttemptCount.LIMIT));

@@ -26,9 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicated locks behind the JDK's interface. All objects of one name are one lock, because the threads' handles are
- * kept here. Only its thread can unlock such a lock, so it is released when that thread has died, or when the
- * {@link HandlerRun} that took it has ended. Thread-safe.
+ * Adapts the cluster's locks to {@link Lock}. Each thread's lock handles are kept in this class, so all {@code Lock}
+ * objects with the same name act as one lock. Only the thread that holds such a lock can unlock it. The lock is
+ * therefore released automatically when that thread dies, or when the queue handler's run ({@link HandlerRun}) that
+ * acquired it ends. Thread-safe.
  */
 @NullMarked
 final class JdkLocks {
@@ -37,18 +38,18 @@ final class JdkLocks {
 
     private final Calls calls;
     private final Function<LockRequest, CompletableFuture<LockHandle>> take;
-    /** The threads and runs that hold a lock, by their names as owners. */
+    /** The threads and handler runs that hold a lock, by their lock owner names. */
     private final Map<String, Holder> holders = new ConcurrentHashMap<>();
 
     private final AtomicBoolean isWatching = new AtomicBoolean();
     private final Consumer<String> atEndOfRun = this::releaseForgotten;
 
-    /** A thread's handles, the last one first. Only the thread uses them while it lives. */
+    /** A thread's handles for each lock, the newest first. While the thread is alive, no other thread uses them. */
     private record Holder(Thread thread, Map<Key, Deque<Grant>> handles) {}
 
     private record Key(String lock, LockMode mode) {}
 
-    /** @param take begins to take a lock for the calling thread, with a wait of up to {@link Wanted#LONGEST_WAIT} */
+    /** @param take starts to acquire a lock for the calling thread; it may wait up to {@link Wanted#LONGEST_WAIT} */
     JdkLocks(Calls calls, Function<LockRequest, CompletableFuture<LockHandle>> take) {
         this.calls = calls;
         this.take = take;
@@ -87,7 +88,7 @@ final class JdkLocks {
         return last;
     }
 
-    /** Looks for dead threads as long as any thread holds a lock. */
+    /** Periodically releases the locks of dead threads, for as long as any thread holds a lock. */
     private void watch() {
         if (!holders.isEmpty() && !calls.port().whenStopped().isDone() && isWatching.compareAndSet(false, true)) {
             calls.platform().after(WATCH_NANOS, () -> {
@@ -152,18 +153,18 @@ final class JdkLocks {
         @Override
         public void lock() {
             while (!acquire(Wanted.LONGEST_WAIT, Blocking::joinUninterruptibly)) {
-                // A single wait is long, but not endless.
+                // Each attempt times out after LONGEST_WAIT, but lock() must wait without a limit.
             }
         }
 
         @Override
         public void lockInterruptibly() throws InterruptedException {
             while (!tryLock(Long.MAX_VALUE, TimeUnit.NANOSECONDS)) {
-                // A single wait is long, but not endless.
+                // Each attempt times out after LONGEST_WAIT, but this method must wait without a limit.
             }
         }
 
-        /** {@inheritDoc} As the JDK's locks, it pays no heed to an interrupt. */
+        /** {@inheritDoc} Like the JDK's locks, this method ignores interrupts. */
         @Override
         public boolean tryLock() {
             return acquire(Duration.ZERO, Blocking::joinUninterruptibly);
@@ -187,7 +188,7 @@ final class JdkLocks {
             }
         }
 
-        /** {@inheritDoc} Code behind this interface has no other way to learn of a loss than an exception. */
+        /** {@inheritDoc} Throws if the lock was lost, because {@link Lock} has no other way to report that. */
         @Override
         public void unlock() {
             Grant last = remove(key);

@@ -11,12 +11,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the application once that a lock, a session or a leadership has ended, and reports when its actions have
- * returned. The actions begin at once, even if the application's executor is busy. Thread-safe.
+ * Runs the application's {@code onLost} actions once, when a lock, a session or a leadership has ended, and reports
+ * when they have returned. The actions start immediately, even if the application's executor is busy. Thread-safe.
  */
 @NullMarked
 final class LossNotice {
-    /** How long an orderly end waits for the actions, unless its caller names a time. */
+    /** How long a close waits by default for the {@code onLost} actions to return. */
     static final Duration PATIENCE = Duration.ofSeconds(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(LossNotice.class);
@@ -31,7 +31,7 @@ final class LossNotice {
         this.callbacks = callbacks;
     }
 
-    /** Runs an action of the application at the loss; at once if that has happened. */
+    /** Registers an action to run at the loss. If the loss has already been reported, the action starts immediately. */
     void onLost(Runnable action) {
         Objects.requireNonNull(action, "action");
         synchronized (this) {
@@ -48,7 +48,9 @@ final class LossNotice {
         return lost;
     }
 
-    /** Tells the loss, unless it was told before. The future completes when the actions have returned. */
+    /**
+     * Reports the loss and starts the actions, on the first call only. The future completes when they have returned.
+     */
     CompletableFuture<Void> tell() {
         List<Runnable> due;
         synchronized (this) {
