@@ -15,11 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads that subscriptions share for their handlers. Their number follows the handlers that run, and no task
- * waits for another one's end. The subscriptions bound both the tasks and the threads, by their concurrency.
+ * The thread pool that queue subscriptions share for their handlers. It grows and shrinks with the number of running
+ * handlers, and no task has to wait for another to finish. The pool has no limit of its own, because each
+ * subscription's concurrency limits its tasks.
  *
- * <p>Only one thread is started or woken at a time. When it has taken a task, it calls the next thread if tasks are
- * left. So a burst of quick tasks is done by the threads that finish first, and each task that blocks gets a thread.
+ * <p>Only one thread is started or woken at a time. After it has taken a task, it starts or wakes the next thread if
+ * tasks are left. A burst of quick tasks therefore needs few threads, while each blocking task gets its own.
  * Thread-safe.
  */
 @NullMarked
@@ -32,7 +33,7 @@ final class HandlerThreads {
         /** Runs on one of the threads. It may change the thread's name and context class loader for its own duration. */
         void run(boolean isThreadOfFactory);
 
-        /** Takes the news that the process can start no further thread. Must not block. */
+        /** Called instead of {@link #run} if the process can't start another thread. Must not block. */
         void refused();
     }
 
@@ -41,15 +42,15 @@ final class HandlerThreads {
     private final @Nullable ThreadFactory factory;
     private final Deque<Task> tasks = new ArrayDeque<>();
 
-    /** Each idle thread waits for one of these. The last one is woken first, so that surplus threads end. */
+    /** One future for each idle thread, which waits on it. The newest is woken first, so surplus threads time out. */
     private final Deque<CompletableFuture<Void>> idle = new ArrayDeque<>();
 
     private boolean isThreadComing;
     private boolean isClosed;
 
     /**
-     * @param name the name of a thread without a task
-     * @param factory null for daemon threads of the node
+     * @param name the name that a thread has while it runs no task
+     * @param factory the application's thread factory; null to use the node's daemon threads
      */
     HandlerThreads(Platform platform, String name, @Nullable ThreadFactory factory) {
         this.platform = platform;
@@ -99,7 +100,10 @@ final class HandlerThreads {
         refused.forEach(Task::refused);
     }
 
-    /** The factory is code of the application, so a new thread of the node calls it, and then leaves its place. */
+    /**
+     * The body of a new thread of the node. If the application has a thread factory, this thread only starts a worker
+     * from that factory and then ends. The factory is called here because it is application code, which may block.
+     */
     private void begin() {
         if (factory == null) {
             work(false);
@@ -152,7 +156,7 @@ final class HandlerThreads {
         }
     }
 
-    /** Returns false if the thread was called at the last moment. */
+    /** Removes a timed-out thread from {@link #idle}. Returns false if the thread was woken at the last moment. */
     private synchronized boolean leaves(CompletableFuture<Void> call) {
         return idle.removeIf(each -> each == call);
     }

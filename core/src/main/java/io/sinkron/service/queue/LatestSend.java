@@ -33,18 +33,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One call of {@code sendLatest}. Where the store can't replace a message by itself, a line of the cache names the last
- * message of its key:
+ * One call of {@code sendLatest}, which replaces the waiting message that has the same key. A <em>ticket</em> is a
+ * number that orders the calls for one key. Normally the queue's store replaces the message itself
+ * ({@link #asVersion}). If it can't, {@link #withLine} emulates that with a cache entry, the <em>line</em>, which holds
+ * the id of the key's last message:
  *
  * <ol>
- *   <li>The call writes the line. The version of that write is its ticket.
- *   <li>It sends its message with a delay.
- *   <li>It enters the message into the line, unless the line has one with a higher ticket.
- *   <li>It cancels the message with the lower ticket, which may be its own.
+ * <li>The call writes the line. The version of that write is its ticket.
+ * <li>It sends its message with a delay.
+ * <li>It records the message's id in the line, unless the line has a message with a higher ticket.
+ * <li>It cancels the message with the lower ticket, which may be its own.
  * </ol>
  *
- * <p>So a message is cancelled only for a stored one whose call began later. Without tickets, a sender that pauses after
- * its message was handled would cancel a newer one. If any step but the send fails, two messages stay.
+ * <p>A message is therefore cancelled only in favour of a stored message whose call began later. Without tickets, a
+ * sender that pauses after its message was handled would cancel a newer one. If any step other than the send fails,
+ * both messages may be delivered.
  */
 @NullMarked
 final class LatestSend {
@@ -62,16 +65,16 @@ final class LatestSend {
     private final long ttlMillis;
 
     /**
-     * The value of the line.
+     * The value of the line, which is the cache entry that tracks the key's last message.
      *
-     * @param id the last message; empty for none
-     * @param outdated the message that the write of this value has to cancel; empty for none
+     * @param id the id of the last message; empty for none
+     * @param outdated the id of the message that the call that wrote this value must cancel; empty for none
      */
     private record Last(long ticket, String id, String outdated) {
         private static final Last NONE = new Last(NO_TICKET, "", "");
         private static final Pattern FORM = Pattern.compile("(\\d{1,18}) (\\S*) (\\S*)");
 
-        /** Users can write any value into the unnamed cache. */
+        /** Parses the line's value. A malformed one counts as absent, because users can overwrite the cache entry. */
         static Last of(Optional<Bytes> value) {
             return value.map(bytes -> FORM.matcher(bytes.asUtf8()))
                     .filter(Matcher::matches)
@@ -92,7 +95,7 @@ final class LatestSend {
         }
     }
 
-    /** @param message has the key as its group, and the quiet time as its delay */
+    /** @param message the message to send, whose group is the key and whose delay is the quiet time */
     LatestSend(Calls calls, String queue, NewMessage message, Operation<String> call) {
         this.calls = calls;
         this.queue = queue;
@@ -102,7 +105,10 @@ final class LatestSend {
         this.ttlMillis = Math.min(message.delayMillis() + LINGER_MILLIS, CacheConfig.MAX_TTL_MILLIS);
     }
 
-    /** Draws a ticket, and sends the message as a version. The stage ends with any answer of its last step. */
+    /**
+     * Gets a ticket from the queue's owner, and sends the message so that the store replaces the key's earlier one. The
+     * future completes with the answer to the last request, even if that is a refusal.
+     */
     CompletableFuture<Answer> asVersion(TicketOrder order) {
         return call.holding(ServiceKind.QUEUES, message.sizeBytes(), () -> drawAndSend(order));
     }
@@ -111,7 +117,8 @@ final class LatestSend {
         CompletableFuture<VersionTicket> own = new CompletableFuture<>();
         // A call that has ended sends nothing, so later calls needn't wait for its ticket.
         var unused = call.end().whenComplete((id, failure) -> own.complete(VersionTicket.NONE));
-        // Done before the draw, or an earlier call could get a higher ticket and leave the order unseen.
+        // Register in the order before requesting the ticket. Otherwise an earlier call could get a higher ticket and
+        // be removed from the order before this call has seen that ticket.
         CompletableFuture<VersionTicket> ordered =
                 order.next(queue, message.group().orElseThrow(), own);
         return ask(new QueueRequest.DrawTicket()).thenCompose(answer -> {
@@ -135,14 +142,17 @@ final class LatestSend {
         return Sends.stored(answer, List.of(message)).get(0);
     }
 
-    /** Takes all four steps. The stage ends with the message's id. */
+    /** Sends the message in the four steps that the class comment lists. The future completes with the message's id. */
     CompletableFuture<String> withLine() {
-        // A cache that is away must leave the send its time.
+        // Use at most half of the remaining time, so that the message can still be sent if the cache is unavailable.
         CompletableFuture<Updated> ticket = update(NO_TICKET, "", call.leftNanos() / 2);
         return ticket.handle((written, failure) -> true).thenCompose(ended -> send(ticket));
     }
 
-    /** Cancels the message that the line names, if it was stored before the one of this id. The stage ends with that id. */
+    /**
+     * Cancels the message that an earlier, emulated call has recorded in the line, if that message was stored before
+     * the message {@code id}. The future completes with {@code id}, even if the cancellation fails.
+     */
     CompletableFuture<String> cancelEarlier(String id) {
         return call.ask(
                         (number, deadline) -> new Call.Cache(number, deadline, new CacheRequest.Get(line)),
@@ -157,7 +167,7 @@ final class LatestSend {
                 .exceptionally(failure -> warned(failure, id));
     }
 
-    /** @param ticket has ended, perhaps with a failure */
+    /** @param ticket the completed write of the line, whose version is the ticket; it may have failed */
     private CompletableFuture<String> send(CompletableFuture<Updated> ticket) {
         return enqueue(QueueOp.Enqueue.Kind.PLAIN, VersionTicket.NONE).thenCompose(answer -> {
             String id = itemOf(answer).id();
@@ -172,7 +182,7 @@ final class LatestSend {
                 .thenCompose(updated -> cancel(Last.of(updated.value()).outdated()));
     }
 
-    /** @param id empty for no message */
+    /** @param id the message to cancel; if it is empty, nothing is cancelled */
     private CompletableFuture<Boolean> cancel(String id) {
         return id.isEmpty()
                 ? CompletableFuture.completedFuture(false)

@@ -8,7 +8,7 @@ import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Warns when a second {@code configure} leaves out settings of the first, which its author rarely intends. */
+/** Warns when {@code configure} resets a queue's earlier settings by omitting them, which is rarely intended. */
 @NullMarked
 final class LostSettings {
     private static final Logger LOG = LoggerFactory.getLogger(LostSettings.class);

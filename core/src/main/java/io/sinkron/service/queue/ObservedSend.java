@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One send and its {@link SendObserver}. */
+/** Reports the start and the end of one send to the {@link SendObserver}, and adds the observer's headers. */
 @NullMarked
 final class ObservedSend {
     private static final Logger LOG = LoggerFactory.getLogger(ObservedSend.class);
@@ -37,7 +37,9 @@ final class ObservedSend {
         return new ObservedSend(headers, observer.begin(queue, headers));
     }
 
-    /** Returns the message with those of the observer's headers that fit. */
+    /**
+     * Returns the message with the observer's headers added, except those that it already has or that break a limit.
+     */
     <T> Message<T> stamped(Message<T> message) {
         Message<T> stamped = message;
         for (Map.Entry<String, String> header : headers.entrySet()) {
@@ -49,7 +51,7 @@ final class ObservedSend {
         return stamped;
     }
 
-    /** Makes the send and waits for it. The end is told on this thread, so it needs no executor. */
+    /** Runs the send and waits for it. The observer's end callback runs on the calling thread, not on an executor. */
     <R> R join(Supplier<CompletableFuture<R>> send) {
         Throwable failure = null;
         try {

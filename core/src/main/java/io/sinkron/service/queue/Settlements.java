@@ -19,8 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a queue how the deliveries of one subscription have ended. Acknowledgements go in batches: while one is under
- * way, the next ones gather. A call that fails is repeated while its deliveries last, and then logged. Never blocks.
+ * <em>Settles</em> the deliveries of one subscription, which means that it acknowledges them or returns their messages
+ * to the queue. Acknowledgements are batched: while one call is in flight, the next batch is collected. A call that
+ * fails temporarily is retried until its messages' visibility timeouts expire, and is then logged. Never blocks.
  * Thread-safe.
  */
 @NullMarked
@@ -35,7 +36,7 @@ final class Settlements {
     private final ConsumerOptions options;
     private final Runnable onProgress;
 
-    /** Handled messages for the next acknowledgement. */
+    /** The handled messages that wait for the next batch of acknowledgements. */
     private final List<HeldMessage<?>> handled = new ArrayList<>();
 
     private boolean isAcknowledging;
@@ -53,12 +54,12 @@ final class Settlements {
         this.onProgress = onProgress;
     }
 
-    /** Whether every delivery that was handed in is settled or given up. */
+    /** Whether every delivery that was passed to this object has been settled or given up. */
     synchronized boolean isIdle() {
         return openCount == 0;
     }
 
-    /** Whether so many deliveries wait for the queue that the subscription should receive no more. */
+    /** Whether so many deliveries are still being settled that the subscription should stop receiving. */
     synchronized boolean isBehind() {
         return openCount >= Limits.MAX_MESSAGES || openBytes > 2 * PrefetchWindow.MAX_BYTES;
     }
@@ -70,7 +71,7 @@ final class Settlements {
         blocksAGroup |= message.message().group().isPresent();
     }
 
-    /** Whether the next message of a group may wait for the next {@link #acknowledge}. */
+    /** Whether a message that awaits {@link #acknowledge} may belong to a group, and so block that group's next one. */
     synchronized boolean blocksAGroup() {
         return blocksAGroup;
     }
@@ -80,7 +81,7 @@ final class Settlements {
         return roundTripNanos;
     }
 
-    /** Removes the handled messages from the queue, unless an acknowledgement is under way. */
+    /** Sends a batch of acknowledgements for the handled messages, unless one is already in flight. */
     void acknowledge() {
         List<HeldMessage<?>> batch;
         synchronized (this) {
@@ -102,7 +103,7 @@ final class Settlements {
         });
     }
 
-    /** Gives back a message that has failed, with a delay that doubles with each attempt. */
+    /** Returns a failed message to the queue, with a delay that doubles with each attempt. */
     void retry(HeldMessage<?> message, String reason) {
         long longest = options.longestRetryDelay().toMillis();
         long millis = options.firstRetryDelay().toMillis();
@@ -112,12 +113,14 @@ final class Settlements {
         nack(List.of(message), Math.min(millis, longest), reason, () -> {});
     }
 
-    /** Gives back a message whose handler had to stop. That counts as a delivery, and not as a failure. */
+    /**
+     * Returns a message whose handler was interrupted to the queue. This counts as a delivery, but not as a failure.
+     */
     void interrupted(HeldMessage<?> message) {
         nack(List.of(message), QueueTable.INTERRUPTED, "", () -> {});
     }
 
-    /** Gives back messages that no handler has begun, and then runs a step. They count as never delivered. */
+    /** Returns messages that no handler has started to the queue, as never delivered, and then runs {@code then}. */
     void unbegun(List<? extends HeldMessage<?>> messages, Runnable then) {
         nack(messages, QueueTable.UNDELIVERED, "", then);
     }
@@ -127,7 +130,7 @@ final class Settlements {
         send(new QueueOp.Nack(receipts(messages), delayMillis, false, Queues.cut(reason)), messages, false, then);
     }
 
-    /** Follows the call by which a handler has settled its message, and repeats the call if it fails. */
+    /** Tracks a handler's own call of ack, retry or reject, and repeats the call if it fails. */
     void follow(HeldMessage<?> message, ReceivedMessage.Settlement call) {
         List<HeldMessage<?>> one = List.of(message);
         count(one, 1);
@@ -138,7 +141,8 @@ final class Settlements {
                 }
                 finish(one, () -> {});
             } else if (Failures.cause(error) instanceof BadRequestException refused) {
-                // The cluster or its store doesn't know the call, so a repetition would leave the message hidden.
+                // The cluster or its store doesn't support the call, so repeating it would fail too and leave the
+                // message invisible. Treat the delivery as failed instead.
                 LOG.warn(
                         "The handler could not acknowledge, retry or reject {}; the delivery counts as failed: {}",
                         message,
@@ -166,7 +170,8 @@ final class Settlements {
                 platform.after(RETRY_NANOS, () -> send(operation, messages, true, then));
                 return;
             }
-            // A message that goes back without a result comes back in any case.
+            // A negative delay marks a message that was interrupted or never started. A failure to return it needs no
+            // warning, because the message returns to the queue anyway when its delivery ends.
             boolean hasResult = !(operation instanceof QueueOp.Nack nack && nack.delayMillis() < 0);
             if (hasResult && cause != null) {
                 warn(messages, cause.toString());
