@@ -16,27 +16,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code redis} in a node's data directory, which names the Redis that has accepted the node's cluster. It
- * tells a Redis that is away from a wrong address. A file that is missing or says anything else only makes the next
- * start need Redis. Thread-safe.
+ * Manages the file {@code redis} in a node's data directory, which records the Redis that the node has used
+ * successfully. At startup, the node can thus distinguish an outage of that Redis from a wrong address. If the file is
+ * missing or has other content, the only consequence is that Redis must be reachable for the node to start.
+ * Thread-safe.
  */
 @NullMarked
 final class KnownRedis {
     private static final Logger LOG = LoggerFactory.getLogger(KnownRedis.class);
 
-    /** The limit is short, because the file is written on a thread that also runs the store's timers. */
+    /** Retries a refused rename only briefly, because the thread that writes the file also runs the store's timers. */
     private static final FileRetry RETRY = FileRetry.upTo(Duration.ofSeconds(2));
 
     private final Path file;
     private final String name;
 
-    /** The address has no user and no password, so that new credentials lead to the same Redis. */
+    /** The recorded address omits the user and the password, so a Redis is still recognized after they change. */
     KnownRedis(Path directory, RedisAddress address, String prefix) {
         this.file = directory.resolve("redis");
         this.name = "address " + address + "\nprefix " + prefix + "\n";
     }
 
-    /** Returns how this Redis spreads its keys, which decides their names; empty if the node has not served with it. */
+    /**
+     * Returns how this Redis distributes keys over hash slots, which determines the names of the keys. Returns empty if
+     * the file doesn't record this Redis.
+     */
     Optional<Slots> slots() {
         return Arrays.stream(Slots.values()).filter(this::isWritten).findFirst();
     }
@@ -50,7 +54,7 @@ final class KnownRedis {
         }
     }
 
-    /** Notes that the node serves with this Redis. Blocks for the disk. */
+    /** Records in the file that the node uses this Redis. Blocks until the file is written. */
     synchronized void served(Slots slots) {
         if (isWritten(slots)) {
             return;

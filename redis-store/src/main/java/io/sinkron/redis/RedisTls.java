@@ -34,10 +34,12 @@ final class RedisTls {
 
     private final RedisAddress address;
 
-    /** The last files that could be used. Guarded by this, as the fields below. */
+    /**
+     * The contents of the files when they were last read successfully. This and the next fields are guarded by this.
+     */
     private Loaded loaded;
 
-    /** When the files were changed before they were read last. */
+    /** The files' modification times, taken just before the last attempt to read them. */
     private List<Long> changedMillis;
 
     private boolean hasWarned;
@@ -66,7 +68,7 @@ final class RedisTls {
         return options.build();
     }
 
-    /** Returns the ends of the certificates that the URI names. Reads the files if they have changed. */
+    /** Returns when the certificates that the URI names expire. Reads the files again if they have changed. */
     synchronized List<CertificateExpiry> certificates() {
         if (address.isTls() && (hasWarned || !changedMillis(address).equals(changedMillis))) {
             reload();
@@ -123,7 +125,10 @@ final class RedisTls {
         }
     }
 
-    /** Netty uses the JVM's trust store by itself, but not its key store. A Redis that wants no certificate works without. */
+    /**
+     * Loads the client certificate from the JVM's key store, because Netty uses only the JVM's trust store by default.
+     * A failure is only logged, because Redis may not require a client certificate.
+     */
     private static Consumer<SslContextBuilder> ownKeyStore() {
         String file = System.getProperty(KEY_STORE, "");
         if (file.isEmpty()) {

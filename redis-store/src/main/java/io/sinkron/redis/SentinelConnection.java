@@ -23,19 +23,22 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks one Sentinel, and listens to its announcements. After a failure the next question connects again. Thread-safe. */
+/**
+ * The connection to one Redis Sentinel, which queries it for the primary and subscribes to its fail-over events. After
+ * a failure, the next query reconnects. Thread-safe.
+ */
 @NullMarked
 final class SentinelConnection {
     /**
      * A Sentinel's view of the primary.
      *
-     * @param epoch of its configuration; each fail-over raises it
+     * @param epoch the Sentinel's configuration epoch, which each fail-over raises
      * @param isFailingOver whether this Sentinel is about to promote a replica
-     * @param others the other Sentinels that it reaches
+     * @param others the other Sentinels that this one can reach
      */
     record Report(Host primary, long epoch, boolean isFailingOver, List<Host> others) {}
 
-    /** Two connections, because one that is subscribed takes no questions in RESP2. */
+    /** One connection for queries and one for events, because in RESP2 a subscribed connection can't run queries. */
     private record Link(
             StatefulRedisConnection<String, String> questions, StatefulRedisPubSubConnection<String, String> events) {}
 
@@ -50,13 +53,13 @@ final class SentinelConnection {
     private final Runnable onFailOver;
     private final Runnable onSwitch;
 
-    /** Null before the first question. Guarded by this. */
+    /** Null before the first query. Guarded by this. */
     private @Nullable CompletableFuture<Link> link;
 
     private volatile boolean asksForPassword;
     private volatile boolean hasWarnedOfRights;
 
-    /** Why the last question failed; empty if it did not. */
+    /** Why the last query failed; empty if it succeeded. */
     private volatile String trouble = "";
 
     /**
@@ -91,7 +94,10 @@ final class SentinelConnection {
         return trouble;
     }
 
-    /** Asks for the Sentinel's view. Every fail-over that begins after this view is announced. */
+    /**
+     * Queries the Sentinel's view of the primary. The subscription to events is made first, so that a fail-over that
+     * begins after the query is not missed.
+     */
     CompletableFuture<Report> ask() {
         CompletableFuture<Link> current = link();
         return current.thenCompose(this::report).whenComplete((report, error) -> {
@@ -151,7 +157,7 @@ final class SentinelConnection {
         fresh.events().addListener(new RedisPubSubAdapter<>() {
             @Override
             public void message(String event, String details) {
-                // "master NAME HOST PORT", or for a switch "NAME OLD-HOST OLD-PORT HOST PORT"
+                // The details are "master NAME HOST PORT", or for +switch-master "NAME OLD-HOST OLD-PORT HOST PORT".
                 if (event.equals(SWITCHED) && details.startsWith(address.primaryName() + " ")) {
                     onSwitch.run();
                 } else if (!event.equals(SWITCHED) && details.contains(" " + address.primaryName() + " ")) {
@@ -181,7 +187,8 @@ final class SentinelConnection {
     }
 
     private CompletableFuture<Report> report(Link current) {
-        // In this order: a state from before a promotion makes the caller ask again, an address from before misleads.
+        // Query the fail-over state before the address. If a replica is promoted between the two, the old state only
+        // makes the caller ask again. In the other order, the old primary's address would look current.
         CompletableFuture<List<Object>> state = optional(question(current, "MASTER"));
         CompletableFuture<List<Object>> primary = question(current, "GET-MASTER-ADDR-BY-NAME");
         CompletableFuture<List<Object>> others = optional(question(current, "SENTINELS"));
@@ -207,7 +214,10 @@ final class SentinelConnection {
                         .toList());
     }
 
-    /** A Sentinel that is cut off from the primary may stand for election again and again; that is no fail-over yet. */
+    /**
+     * Whether the Sentinel is about to promote a replica. Merely standing for election doesn't count, because a
+     * Sentinel that is cut off from the primary may do that again and again.
+     */
     private static boolean isFailingOver(Map<String, String> state) {
         String step = state.getOrDefault("failover-state", "none");
         boolean isCandidate =
@@ -225,7 +235,7 @@ final class SentinelConnection {
                 .toCompletableFuture();
     }
 
-    /** Only the primary's address is indispensable. */
+    /** Turns an error reply into an empty result, for the queries that a report can do without. */
     private CompletableFuture<List<Object>> optional(CompletableFuture<List<Object>> answer) {
         return answer.exceptionally(error -> {
             if (!StoreErrors.isAnswer(error)) {
