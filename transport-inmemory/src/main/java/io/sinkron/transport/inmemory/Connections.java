@@ -21,17 +21,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections of one client or member. A daemon thread, which starts with the first one, calls the listener.
+ * The in-memory connections between clients and members, as seen by one node. A daemon thread, which starts with the
+ * first connection, delivers their events to the node's listener.
  *
- * <p>A message waits at the receiving end while that end doesn't read or the link is cut. So does the news that the
- * other end has closed. As with TCP, a partition is silence, and nothing is missing after it. Thread-safe.
+ * <p>A message waits at the receiving end while that end has paused reading or the network is partitioned. The notice
+ * that the other end has closed waits too. As with TCP, a partition therefore delays messages but loses none. An end
+ * <em>has news</em> when the daemon thread must check it for events. Thread-safe.
  */
 @NullMarked
 final class Connections {
-    /** The most bytes that wait at one end, unless they are a single message. */
+    /** The most bytes that may wait at one end of a connection. A single message may be larger. */
     static final int MOST_BYTES = 64 << 20;
 
-    /** The least that a message counts for, so that the bound limits the number of messages, too. */
+    /**
+     * The minimum size that is counted for a message, so that {@link #MOST_BYTES} also limits the number of messages.
+     */
     private static final int LEAST_BYTES = 64;
 
     private static final Logger LOG = LoggerFactory.getLogger(Connections.class);
@@ -45,10 +49,10 @@ final class Connections {
     private boolean isClosed;
 
     /**
-     * What connections need of the network.
+     * The functions of the in-memory network that connections use.
      *
-     * @param memberAt finds the member that serves clients at an address, or null
-     * @param isCut whether the second node doesn't hear the first one
+     * @param memberAt returns the member that serves clients at an address, or null
+     * @param isCut whether messages from the first node to the second are blocked
      * @param awaitResume blocks while a node is paused
      */
     record Links(
@@ -81,7 +85,10 @@ final class Connections {
         notifyAll();
     }
 
-    /** Closes all connections, and returns the thread that ends once it has told the listener; null if none ran. */
+    /**
+     * Closes all connections. Returns the daemon thread, which ends after it has reported the closes to the listener,
+     * or null if it was never started.
+     */
     synchronized @Nullable Thread close() {
         isClosed = true;
         ends.forEach(end -> end.end("node " + self + " has stopped"));
@@ -114,7 +121,9 @@ final class Connections {
         withNews.remove(end);
     }
 
-    /** Waits for ends that have news; none if all is closed and told. */
+    /**
+     * Waits for ends that have events to deliver. Returns an empty list once this object is closed and none are left.
+     */
     private synchronized List<End> awaitNews() throws InterruptedException {
         while (withNews.isEmpty() && !isClosed) {
             wait();
@@ -134,7 +143,10 @@ final class Connections {
         }
     }
 
-    /** One end of a connection. The monitor of its {@link Connections} guards it, and no thread holds two of them. */
+    /**
+     * One end of a connection. It is guarded by the monitor of its {@link Connections}. To avoid deadlocks, no thread
+     * holds the monitors of both ends.
+     */
     private final class End implements Connection {
         private final String address;
         private final List<byte[]> unflushed = new ArrayList<>();
@@ -229,7 +241,7 @@ final class Connections {
             }
         }
 
-        /** Takes messages of the other end; false at the bound. */
+        /** Queues messages from the other end. Returns false if they would exceed {@link #MOST_BYTES}. */
         private boolean arrive(List<byte[]> messages) {
             synchronized (Connections.this) {
                 if (endedHere != null) {
@@ -312,7 +324,10 @@ final class Connections {
             }
         }
 
-        /** Hands over what has arrived so far. Later messages wait for the next round, so that no sender keeps the thread. */
+        /**
+         * Passes the messages that have arrived to the listener. Later ones wait for the next round, so that one fast
+         * sender can't monopolize the delivering thread.
+         */
         private void read(NodeId sender) throws MalformedMessageException {
             int waiting;
             synchronized (Connections.this) {
@@ -332,7 +347,10 @@ final class Connections {
             }
         }
 
-        /** Returns the next message that may be read, if any. After the other end's last one, this end ends, too. */
+        /**
+         * Returns the next message, or null if none can be read now. Closes this end if the other end has closed and
+         * all its messages have been read.
+         */
         private byte @Nullable [] next(NodeId sender) {
             synchronized (Connections.this) {
                 if (links.isCut().test(sender, self) || (!isReading && !arrived.isEmpty())) {
