@@ -7,11 +7,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Bounds the bytes that connections hold: messages that wait to be written, and frames that have arrived in part.
+ * Limits the bytes that connections buffer: messages that wait to be written, and partly received frames.
  *
- * <p>A connection that passes its own bound is dropped. If all together pass twice that bound, the connection is
- * dropped that has held the most for the longest time. So stalled connections can't fill the room and make a healthy
- * one pay for it. Thread-safe.
+ * <p>A connection that exceeds the limit for one connection is closed. If all connections together exceed twice that
+ * limit, the one with the highest product of buffered bytes and waiting time is closed. Stalled connections therefore
+ * can't use up the total and cause a healthy one to be closed. Thread-safe.
  */
 @NullMarked
 final class Backlog {
@@ -20,19 +20,19 @@ final class Backlog {
     private final Map<Holder, Held> holders = new HashMap<>();
     private long totalBytes;
 
-    /** A connection. */
+    /** A connection whose buffered bytes are counted. */
     interface Holder {
-        /** Ends the connection soon, without blocking. Its bytes have ceased to count. */
+        /** Closes the connection soon, without blocking. Its bytes have already been removed from the total. */
         void drop(String reason);
     }
 
-    /** @param maxBytes the bound of one connection */
+    /** @param maxBytes the most bytes that one connection may buffer */
     Backlog(long maxBytes, LongSupplier nanos) {
         this.maxBytes = maxBytes;
         this.nanos = nanos;
     }
 
-    /** Begins to count for a connection; returns false if there are that many already. */
+    /** Starts counting a connection's bytes. Returns false if there are already {@code maxHolders} connections. */
     synchronized boolean open(Holder holder, int maxHolders) {
         if (holders.size() >= maxHolders) {
             return false;
@@ -50,9 +50,10 @@ final class Backlog {
     }
 
     /**
-     * Counts more bytes, or fewer if negative, and drops connections until the bounds hold.
+     * Adds to a connection's count, or subtracts if {@code bytes} is negative, and then closes connections until both
+     * limits are met.
      *
-     * @return false if this connection has ended
+     * @return false if this connection has been closed
      */
     synchronized boolean add(Holder holder, long bytes) {
         Held held = holders.get(holder);
@@ -95,7 +96,7 @@ final class Backlog {
 
     private static final class Held {
         private long bytes;
-        /** When the connection last held nothing. */
+        /** Since when the connection has had bytes buffered without interruption. */
         private long sinceNanos;
     }
 }

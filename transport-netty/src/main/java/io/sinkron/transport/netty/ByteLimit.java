@@ -6,8 +6,9 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Bounds the bytes of a whole handshake. Netty's TLS handler needs this when another thread computes for it: it keeps
- * all that arrives meanwhile. One a connection, until it is admitted.
+ * Limits the total bytes that a connection may send during its handshake. Without it, Netty's TLS handler would buffer
+ * any amount of input while another thread computes a handshake step. Each connection has its own instance, which is
+ * removed when the handshake has succeeded.
  */
 @NullMarked
 final class ByteLimit extends ChannelInboundHandlerAdapter {

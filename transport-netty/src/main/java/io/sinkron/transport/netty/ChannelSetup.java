@@ -6,7 +6,10 @@ import io.netty.channel.ChannelInitializer;
 import io.sinkron.transport.netty.QuietLog.Subject;
 import org.jspecify.annotations.NullMarked;
 
-/** Adds a new channel's handlers. No handler sees a failure of that step, so this class explains an unfit Netty. */
+/**
+ * A channel initializer that logs advice if it fails because of incompatible Netty versions. It must do that itself,
+ * because the channel's other handlers never see a failure of the initializer.
+ */
 @NullMarked
 abstract class ChannelSetup extends ChannelInitializer<Channel> {
     private final QuietLog log;

@@ -6,20 +6,21 @@ import io.sinkron.spi.VersionRange;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The handshake between a client and a member. The client sends it in a {@link Frame#HELLO}; the member answers in the
- * same form, or refuses. It begins and may grow like a {@link Hello}, but has another magic number, so that a member
- * without clients refuses it with {@link Hello#FOREIGN}.
+ * The handshake message between a client and a member. The client sends it in a {@link Frame#HELLO}, and the member
+ * answers with its own, or refuses. It has the same header as the {@link Hello} between members, and can be extended in
+ * the same way. Its magic number differs, so a member that doesn't support clients refuses it with
+ * {@link Hello#FOREIGN}.
  *
- * @param messages the versions of the clients' messages that the speaker knows
+ * @param messages the versions of the client protocol that the sender supports
  * @param cluster the cluster's name
  * @param member the name of the member that answers; empty from a client
  */
 @NullMarked
 record ClientHello(VersionRange messages, String cluster, String member) {
-    /** {@code SINKRON} and a one. */
+    /** The ASCII bytes of {@code SINKRON}, followed by the byte 1. */
     private static final long MAGIC = 0x53494E4B524F4E01L;
 
-    /** The beginning of the refusal of a client that names another cluster; the same in all releases. */
+    /** The prefix of the reason for refusing a client of another cluster. Clients match it, so it must never change. */
     static final String OTHER_CLUSTER = "this node belongs to another cluster than ";
 
     static ClientHello of(Connection.Context context, String member) {
@@ -54,7 +55,7 @@ record ClientHello(VersionRange messages, String cluster, String member) {
         return hello;
     }
 
-    /** Returns the highest version of messages that both ends know. */
+    /** Returns the highest message version that both ends support. */
     int agreed(Connection.Context own) {
         return messages.common(own.codec().versions()).orElseThrow();
     }

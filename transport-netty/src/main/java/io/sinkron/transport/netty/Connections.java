@@ -7,13 +7,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
-/** The parts that a transport's connections between clients and members share, at either end. Thread-safe. */
+/** The state that all of a transport's client connections share, in a client or in a member. Thread-safe. */
 @NullMarked
 final class Connections {
     /** The most connections of one transport. */
     static final int MAX = 10_000;
 
-    /** A connection has room for a frame in each direction, and for the buffer that grows around an incoming one. */
+    /**
+     * A connection may buffer at least this many frames of the maximum size: one in each direction, and spare room for
+     * the receive buffer, which grows beyond the frame that it collects.
+     */
     private static final int MIN_FRAMES = 4;
 
     private final Sockets sockets;
@@ -64,7 +67,7 @@ final class Connections {
         }
     }
 
-    /** Has the listener handle its messages once this loop has read from all sockets that are ready. */
+    /** Schedules one call of the listener's {@code receivedAll} for when this event loop has read all ready sockets. */
     void received(EventLoop loop) {
         if (haveReceived.add(loop)) {
             loop.execute(() -> {
@@ -74,7 +77,7 @@ final class Connections {
         }
     }
 
-    /** Tells the listener nothing more. */
+    /** Stops all further calls of the listener. */
     void stop() {
         isStopped = true;
     }

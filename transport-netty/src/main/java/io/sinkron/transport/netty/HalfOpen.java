@@ -7,8 +7,8 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The places for connections that are in their handshake. One address gets half of them, so that it can't keep the
- * others out. Thread-safe.
+ * Limits the number of connections that are in their handshake, each of which occupies one <em>place</em>. One IP
+ * address can occupy at most half of the places, so that it can't lock the others out. Thread-safe.
  */
 @NullMarked
 final class HalfOpen {
@@ -31,7 +31,7 @@ final class HalfOpen {
         return true;
     }
 
-    /** Frees the place of a connection that has been admitted or is gone. */
+    /** Frees the place of a connection that has completed its handshake or has closed. */
     synchronized void leave(@Nullable InetAddress from) {
         taken--;
         takenBy.computeIfPresent(from, (address, count) -> count == 1 ? null : count - 1);

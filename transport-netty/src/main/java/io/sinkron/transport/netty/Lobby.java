@@ -20,12 +20,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Sorts the connections at a member's port into members and clients, by their first bytes, so that each kind has its
- * own places for handshakes. The bytes prove nothing: they only choose the handshake that the connection must pass.
+ * Classifies the incoming connections at a member's port as members or clients, by their first bytes, so that each kind
+ * has its own limit of concurrent handshakes. A <em>place</em> is one slot of that limit ({@link HalfOpen}). The first
+ * bytes authenticate nothing: they only select the handshake that the connection must pass.
  *
- * <p>A connection waits here until its first frame or TLS record is complete, and a client until a place is free. A
- * full lobby closes its oldest connection, which is never one that speaks at once, as a member does. The newest client
- * gets the next place: in a crowd, the oldest would run out of time during its handshake, and so would all after it.
+ * <p>A connection waits here until its first frame or TLS record is complete, and a client also waits for a free place.
+ * A full lobby closes its oldest connection. That spares members, which send their first bytes immediately and leave.
+ * The newest client gets the next free place, because under overload the oldest would time out during its handshake,
+ * and so would each one after it.
  *
  * <p>Thread-safe.
  */
@@ -42,10 +44,10 @@ final class Lobby {
     private final NodeId self;
     private final HalfOpen places;
 
-    /** The oldest first. */
+    /** All connections that are waiting in the lobby, the oldest first. */
     private final Set<Arrival> waiting = new LinkedHashSet<>();
 
-    /** The clients among the waiting, the newest first. */
+    /** The waiting connections that are known to be clients and need a place, the newest first. */
     private final ArrayDeque<Arrival> clients = new ArrayDeque<>();
 
     Lobby(Connections shared, NodeId self) {
@@ -89,7 +91,7 @@ final class Lobby {
         return client.hasPlace;
     }
 
-    /** Forgets a connection, and gives its place to the next client. Idempotent. */
+    /** Removes a connection from the lobby, or passes its handshake place to the next waiting client. Idempotent. */
     private synchronized void leave(Arrival arrival) {
         if (waiting.remove(arrival)) {
             clients.remove(arrival);
@@ -105,7 +107,10 @@ final class Lobby {
         }
     }
 
-    /** Keeps a connection's first bytes, and passes them on when it is removed. All on its event loop. */
+    /**
+     * The first handler of an incoming connection. It buffers the first bytes, and passes them to the handshake's
+     * handlers when it is removed from the pipeline. It runs on the channel's event loop.
+     */
     private final class Arrival extends ByteToMessageDecoder {
         private final Channel channel;
         private final InetAddress address;
@@ -185,7 +190,10 @@ final class Lobby {
             pipeline.remove(this);
         }
 
-        /** Skips the work for a connection that has left its place, so that the places bound the work that waits. */
+        /**
+         * Runs a step of a TLS handshake on the handshake thread. The step is skipped if the connection has closed, so
+         * that the limit on concurrent handshakes also limits the work that is queued for that thread.
+         */
         private void compute(Runnable step) {
             sockets.handshake(() -> {
                 if (channel.isActive()) {

@@ -25,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks host names up past the JVM's cache, which keeps an address for 30 s or for ever, and a missing one for 10 s. A
- * library must not change that for its application, so this class reads the hosts file and asks the name servers
- * itself. Its methods block, and must not run on an I/O thread. Thread-safe.
+ * Resolves host names without the JVM's DNS cache, which keeps an address for 30 s or forever, and a failed lookup for
+ * 10 s. A library must not change those JVM-wide settings, so this class reads the hosts file and queries the name
+ * servers itself. Its methods block, and must not run on an I/O thread. Thread-safe.
  */
 @NullMarked
 final class Names {
@@ -38,23 +38,23 @@ final class Names {
     private final Loops loops;
     private final UnaryOperator<DnsNameResolverBuilder> servers;
 
-    /** @param servers chooses the name servers; the identity for those of this machine */
+    /** @param servers configures which name servers to query; the identity function selects this machine's */
     Names(Loops loops, UnaryOperator<DnsNameResolverBuilder> servers) {
         this.loops = loops;
         this.servers = servers;
     }
 
-    /** Whether the host is a name, and no IP address. */
+    /** Whether the host is an unresolved name, and not an IP address. */
     static boolean isName(InetSocketAddress address) {
         String host = address.getHostString();
         return address.isUnresolved() && !NetUtil.isValidIpV4Address(host) && !NetUtil.isValidIpV6Address(host);
     }
 
     /**
-     * Returns the addresses to try, in order: the present one, then the JVM's. The JVM knows sources that this class
-     * doesn't, such as mDNS or the resolver of a VPN.
+     * Returns the addresses to try, in order: a freshly resolved one if it differs, and then the one from the JVM's
+     * resolver. That resolver has sources that this class lacks, such as mDNS or the resolver of a VPN.
      *
-     * @param isRetry false to ask only the JVM
+     * @param isRetry whether this is a later attempt to connect; the first attempt uses only the JVM's resolver
      */
     List<InetSocketAddress> candidates(InetSocketAddress asked, boolean isRetry) {
         List<InetSocketAddress> found = new ArrayList<>();
@@ -69,7 +69,7 @@ final class Names {
         return found;
     }
 
-    /** Returns all addresses of a name: the present ones in a random order, then those that only the JVM knows. */
+    /** Returns all addresses of a name: the freshly resolved ones in random order, then any others from the JVM. */
     List<InetSocketAddress> all(InetSocketAddress asked) {
         Set<InetAddress> found = new LinkedHashSet<>(shuffled(present(asked.getHostString())));
         try {
@@ -88,7 +88,7 @@ final class Names {
         return copy;
     }
 
-    /** Returns the addresses that a name has at this moment; empty if none is known within a second. */
+    /** Resolves a name without any cache. Returns an empty list if no address is found within a second. */
     List<InetAddress> present(String name) {
         try {
             return askFileAndServers(name);
@@ -104,7 +104,7 @@ final class Names {
     }
 
     private List<InetAddress> askFileAndServers(String name) {
-        // With this property the JVM asks that file and nothing else.
+        // If this property is set, the JVM resolves names only from that file, so do the same.
         String onlyFile = System.getProperty("jdk.net.hosts.file");
         HostsFileEntriesProvider hosts = onlyFile == null
                 ? HostsFileEntriesProvider.parser().parseSilently()
@@ -115,7 +115,7 @@ final class Names {
         return listed.isEmpty() && onlyFile == null ? askServers(name) : listed;
     }
 
-    /** Each question has a resolver of its own, so nothing is cached. */
+    /** Queries the name servers. Each query creates a new resolver, so that nothing is cached. */
     @SuppressWarnings("deprecation") // Netty 4.1.113 has no datagramChannelType
     private List<InetAddress> askServers(String name) {
         boolean isEpoll = loops.client() == EpollSocketChannel.class;

@@ -16,21 +16,21 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class NettyVersions {
-    /** Each jar of Netty has this file, with the key {@code ARTIFACT.version}. */
+    /** Each Netty jar contains this file, which gives its version under the key {@code ARTIFACT.version}. */
     private static final String FILE = "META-INF/io.netty.versions.properties";
 
     private static final int MAX_CAUSES = 8;
 
     private NettyVersions() {}
 
-    /** Returns the explanation of a failure that such a class or method has caused; empty for other failures. */
+    /** Returns advice if the failure was caused by a missing class or method of Netty; otherwise empty. */
     static Optional<String> explain(Throwable failure) {
-        // Netty wraps what the constructors of its channels and loops throw.
+        // Search the causes, because Netty wraps exceptions from the constructors of its channels and event loops.
         Throwable cause = failure;
         for (int i = 0; cause != null && i < MAX_CAUSES; i++) {
             boolean isMissing = cause instanceof LinkageError || cause instanceof ClassNotFoundException;
             if (isMissing && cause.toString().contains("netty")) {
-                // The advice comes first, because a log line is cut at its end.
+                // The advice comes first, because long log lines are truncated.
                 return Optional.of("the class path has Netty " + onClassPath()
                         + "; import a recent io.netty:netty-bom, so that all parts of Netty have its version."
                         + " A class or method is missing: " + cause);

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
-/** The addresses at which a client's last handshake hung. DNS may still return the addresses of dead machines. Thread-safe. */
+/**
+ * Remembers the addresses at which a client's last handshake got no prompt answer, so that they are tried last. DNS may
+ * keep returning the addresses of dead machines. Thread-safe.
+ */
 @NullMarked
 final class SilentAddresses {
     private static final int MAX = 256;

@@ -21,15 +21,17 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Either end of a connection between a client and a member. After the handshake it carries the frames of a
- * {@link Multiplexer}. The two ends watch each other's silence themselves, so an idle connection has no timer.
+ * Either end of a TCP connection between a client and a member. After the handshake, it carries the frames of a
+ * {@link Multiplexer}. It has no idle timer, because the client and the member detect a silent peer in their own
+ * protocol.
  *
- * <p>The methods of {@link Connection} belong to one thread at a time; all else happens on the connection's event loop.
+ * <p>The methods of {@link Connection} may be called by only one thread at a time. Everything else runs on the
+ * connection's event loop.
  */
 @NullMarked
 @SuppressWarnings("FutureReturnValueIgnored") // a channel reports its failures to its handlers
 final class TcpConnection implements Connection, Backlog.Holder {
-    /** The least time between two reports that bytes flow. */
+    /** The minimum time between two calls of the listener's {@code progressed}. */
     private static final long PROGRESS_NANOS = 20_000_000;
 
     private final Connections shared;
@@ -38,12 +40,12 @@ final class TcpConnection implements Connection, Backlog.Holder {
     private volatile int version;
     private volatile boolean isOfAnotherCluster;
 
-    /** The sender's: the messages since the last flush. */
+    /** The messages that were sent since the last flush. Only the sending thread uses this field. */
     private List<Outgoing> batch = new ArrayList<>(1);
 
     private @Nullable Channel channel;
 
-    /** Null before the handshake's end, and after the connection's. */
+    /** Null until the handshake has succeeded, and after the connection has ended. */
     private @Nullable Writer writer;
 
     private long progressedNanos = System.nanoTime() - PROGRESS_NANOS;
@@ -120,7 +122,7 @@ final class TcpConnection implements Connection, Backlog.Holder {
         return isOfAnotherCluster;
     }
 
-    /** Sets whether the last member that has refused the handshake belongs to a cluster of another name. */
+    /** Records whether the last refusal of the handshake came from a member of a cluster with a different name. */
     void refusedByAnotherCluster(boolean isSo) {
         isOfAnotherCluster = isSo;
     }
@@ -133,7 +135,7 @@ final class TcpConnection implements Connection, Backlog.Holder {
         });
     }
 
-    /** Runs a task on the connection's loop, after those before it; not at all if the transport is closed. */
+    /** Queues a task on the connection's event loop. The task is dropped if the transport is closed. */
     void run(Runnable task) {
         try {
             loop.execute(task);
@@ -146,24 +148,27 @@ final class TcpConnection implements Connection, Backlog.Holder {
         return isOver;
     }
 
-    /** Sets what ends the handshakes that are under way when this connection ends. */
+    /** Sets an action to run when this connection ends. {@link Dialer} uses it to abort its pending handshakes. */
     void whenOver(Runnable action) {
         whenOver = action;
     }
 
-    /** Takes one of the transport's places for connections; returns false if all are taken. */
+    /** Counts this connection towards the transport's limit of connections. Returns false if the limit is reached. */
     boolean reserve() {
         return shared.backlog().open(this, Connections.MAX);
     }
 
-    /** Takes a channel over from the handler of its handshake. The connection has {@linkplain #reserve a place}. */
+    /**
+     * Takes over a channel whose handshake has succeeded, and reports the connection as open. {@link #reserve} must
+     * have succeeded before.
+     */
     void open(ChannelHandlerContext handshake, int agreed) {
         Channel opened = handshake.channel();
         channel = opened;
         version = agreed;
         long maxMessageBytes = Frame.maxMessageBytes(shared.sockets().options().maxFrameBytes());
         writer = new Writer(opened, new Multiplexer(agreed, maxMessageBytes));
-        // One read in each round of the loop, so that a flood waits for the other sockets.
+        // Read only once in each pass of the event loop, so that a flood on this socket can't starve the others.
         opened.config()
                 .<MaxMessagesRecvByteBufAllocator>getRecvByteBufAllocator()
                 .maxMessagesPerRead(1);
@@ -208,14 +213,16 @@ final class TcpConnection implements Connection, Backlog.Holder {
         }
     }
 
-    /** Writes the frames that may leave, as far as the socket has room. */
+    /** Writes the frames that the {@link Multiplexer} releases, for as long as the socket is writable. */
     private final class Writer implements Multiplexer.Frames {
         final Multiplexer streams;
         private final Channel socket;
         private final Packer packer;
         private long packedBytes;
 
-        /** A write that fills the socket calls {@link #drain} again, in the middle of a frame. */
+        /**
+         * Guards against re-entry: a write that fills the socket calls {@link #drain} again in the middle of a frame.
+         */
         private boolean isPacking;
 
         Writer(Channel socket, Multiplexer streams) {
@@ -271,7 +278,7 @@ final class TcpConnection implements Connection, Backlog.Holder {
         private final FrameDecoder decoder;
         private long countedBytes;
 
-        /** Whether the present read has completed a frame. */
+        /** Whether the current read from the socket has completed a frame. */
         private boolean hasFrame = true;
 
         Reader(FrameDecoder decoder) {

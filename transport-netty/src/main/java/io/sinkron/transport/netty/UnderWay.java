@@ -7,8 +7,9 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Tells a link's {@link RepeatFilter} which messages are under way. The peer answers each ping in order, so its answer
- * proves that all messages before that ping have arrived. Thread-safe.
+ * Tracks which messages to another member are still in transit, so that a {@link RepeatFilter} can drop their
+ * retransmissions. The peer answers pings in order, so each answer proves that all messages before that ping have
+ * arrived. Thread-safe.
  */
 @NullMarked
 final class UnderWay {
@@ -32,7 +33,7 @@ final class UnderWay {
         handled += messages;
     }
 
-    /** Takes messages that were dropped, and with them all before. */
+    /** Notes that this many messages were dropped. All earlier messages are treated as possibly lost too. */
     synchronized void lost(long messages) {
         handled += messages;
         filter.lost(handled);
@@ -49,7 +50,7 @@ final class UnderWay {
         }
     }
 
-    /** Begins a new connection. */
+    /** Forgets the unanswered pings when a new connection opens, because they will never be answered. */
     synchronized void connected() {
         pings.clear();
     }

@@ -6,8 +6,8 @@ import io.netty.buffer.Unpooled;
 import io.netty.handler.ssl.SslHandler;
 
 /**
- * Lets TLS collect its incomplete records on the heap. Otherwise each connection that is in the middle of a record
- * keeps the whole direct buffer of its last read.
+ * Makes Netty's TLS handler buffer incomplete TLS records on the heap. Otherwise each connection that has received part
+ * of a record would retain the whole direct buffer of its last read.
  */
 public final class HeapRecords {
     private HeapRecords() {}

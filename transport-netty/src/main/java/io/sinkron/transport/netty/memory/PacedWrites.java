@@ -8,13 +8,14 @@ import io.netty.channel.PendingWriteQueue;
 import java.nio.channels.ClosedChannelException;
 
 /**
- * Hands bytes to the socket in small portions, each after the socket has taken the one before. Netty copies all that it
- * is given into direct memory at once, so the rest waits here, and still counts for the channel's writability.
+ * Passes outgoing bytes to the socket in small portions, each after the previous one has been written. This saves
+ * direct memory, into which Netty immediately copies everything that it is given. The remaining bytes wait in this
+ * handler, and still count towards the channel's writability.
  *
- * <p>A failed write closes the channel, because the stream has a hole from then on. Netty closes it by itself only if
- * the socket has failed, and not if TLS has ended or no memory was left.
+ * <p>A failed write closes the channel, because bytes are then missing from the stream. Netty closes the channel by
+ * itself only if the socket has failed, and not if TLS was shut down or memory ran out.
  *
- * <p>Each connection has its own instance, which stands between the handler of TLS and those that write.
+ * <p>Each connection has its own instance, which is placed between the TLS handler and the handlers that write.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // each write has a promise of its own
 public final class PacedWrites extends ChannelOutboundHandlerAdapter {
@@ -24,7 +25,7 @@ public final class PacedWrites extends ChannelOutboundHandlerAdapter {
     @SuppressWarnings("NullAway.Init") // Netty calls handlerAdded first
     private PendingWriteQueue waiting;
 
-    /** The bytes that were handed on, and that the socket has not taken yet. */
+    /** The number of bytes that were passed down the pipeline, but have not been written to the socket yet. */
     private int passedBytes;
 
     private boolean isPassing;
@@ -53,7 +54,7 @@ public final class PacedWrites extends ChannelOutboundHandlerAdapter {
 
     @Override
     public void flush(ChannelHandlerContext ctx) {
-        // A socket with room completes a write during the flush, and the write's listener calls this method again.
+        // Guard against re-entry: a write can complete during the flush, and its listener calls this method again.
         if (isPassing) {
             return;
         }

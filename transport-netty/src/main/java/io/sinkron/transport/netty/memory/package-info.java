@@ -2,8 +2,8 @@
  * Keeps the bytes that wait in a connection on the heap. The transport and the server's HTTP API use this package; it
  * is not exported to applications.
  *
- * <p>A socket reads into direct memory and writes from it. That memory is apart from the heap, and may be scarce: the
- * images of Spring Boot's buildpacks have 10 MiB, which is less than two long messages.
+ * <p>Sockets read and write direct memory, which is separate from the heap and may be scarce. Images built with Spring
+ * Boot's buildpacks allow only 10 MiB of it, which is less than two large messages.
  */
 @NullMarked
 package io.sinkron.transport.netty.memory;
