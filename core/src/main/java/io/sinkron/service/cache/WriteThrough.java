@@ -65,8 +65,8 @@ final class WriteThrough<K, V> {
     }
 
     /**
-     * Warns, once, that an update has found its key absent. With a loader, the application probably expects the update to
-     * start from the store's value.
+     * Warns, once, that an update has found its key absent. With a loader, the application probably expects the update
+     * to start from the store's value.
      */
     void foundAbsent(String operation) {
         if (parts.config().loader().isPresent() && !hasWarned.getAndSet(true)) {

@@ -30,7 +30,7 @@ final class HandlerThreads {
 
     /** Work for a thread. Exactly one of the two methods is called. */
     interface Task {
-        /** Runs on one of the threads. It may change the thread's name and context class loader for its own duration. */
+        /** Runs on a pool thread. It may change the thread's name and context class loader while it runs. */
         void run(boolean isThreadOfFactory);
 
         /** Called instead of {@link #run} if the process can't start another thread. Must not block. */
