@@ -96,8 +96,8 @@ final class CallingThread {
         change.wakeAll();
     }
 
-    /** Waits for the next task. Returns null when the call has ended. */
-    private @Nullable Runnable next() throws InterruptedException {
+    /** Waits for the next task. Returns null when the call has ended, or its deadline has passed. */
+    private @Nullable Runnable next(long deadlineNanos) throws InterruptedException {
         while (true) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
@@ -109,17 +109,21 @@ final class CallingThread {
                 }
                 next = change.next();
             }
-            callbacks.platform().await(next, Platform.FOREVER);
+            // A StackOverflowError on this thread can break off the step that would have called end().
+            Platform platform = callbacks.platform();
+            if (!platform.await(next, deadlineNanos - platform.nanos())) {
+                return null;
+            }
         }
     }
 
     /**
-     * Runs submitted tasks on the calling thread until the call ends or the thread is interrupted. After an interrupt,
-     * the thread's interrupt flag stays set.
+     * Runs submitted tasks on the calling thread until the call ends, its deadline passes, or the thread is interrupted.
+     * The interrupt flag stays set.
      */
-    void help() {
+    void help(long deadlineNanos) {
         try {
-            for (Runnable next = next(); next != null; next = next()) {
+            for (Runnable next = next(deadlineNanos); next != null; next = next(deadlineNanos)) {
                 next.run();
             }
         } catch (InterruptedException givenUp) {
