@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
-  <appender name="text" class="ch.qos.logback.core.ConsoleAppender">
+  <appender name="text" class="io.sinkron.examples.cli.DeferringConsoleAppender">
     <target>System.out</target>
     <encoder>
       <charset>UTF-8</charset>
@@ -9,7 +9,7 @@
       <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{20} - %replace(%msg){'[\x00-\x1F\x7F-\x9F]+', ' '}%n</pattern>
     </encoder>
   </appender>
-  <appender name="json" class="ch.qos.logback.core.ConsoleAppender">
+  <appender name="json" class="io.sinkron.examples.cli.DeferringConsoleAppender">
     <target>System.out</target>
     <encoder class="ch.qos.logback.classic.encoder.JsonEncoder">
       <withFormattedMessage>true</withFormattedMessage>

@@ -330,6 +330,7 @@ class ArchitectureTest {
                     || name.startsWith("java.nio.file.")
                     || name.startsWith("java.net.")
                     || name.startsWith("java.util.concurrent.locks.")
+                    || name.startsWith("io.sinkron.logging.")
                     || name.startsWith("org.slf4j.");
         }
     }

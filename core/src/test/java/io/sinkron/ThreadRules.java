@@ -26,6 +26,9 @@ public final class ThreadRules {
     private static final Pattern FORBIDDEN = Pattern.compile(
             "java/util/concurrent/((CompletableFuture|Future|ForkJoinTask)\\.(join|get)|\\w+\\.shutdownNow)");
     private static final Pattern INTERRUPT = Pattern.compile(".*Thread(Group)?\\.interrupt");
+    private static final Pattern NEW_THREAD = Pattern.compile(".*/(Thread|DefaultThreadFactory)\\.<init>");
+    private static final Pattern MARKS_THREAD =
+            Pattern.compile(".*/(ServingThreads\\.(marked|run)|AdapterThreads\\.watched)");
     private static final int INVOKE_VIRTUAL = 0xb6;
     private static final int INVOKE_STATIC = 0xb8;
 
@@ -33,15 +36,46 @@ public final class ThreadRules {
 
     /** Checks the module whose tests run. Each exception has the form {@code File calls Owner.method}. */
     public static void assertKeptExcept(String... exceptions) throws IOException {
+        assertEquals(
+                new TreeSet<>(List.of(exceptions)), find(ThreadRules::forbiddenCalls), "use Waits and Interrupter");
+    }
+
+    /**
+     * Checks that no thread of the module's own can wait for the logging backend. The exceptions are the files that use
+     * SLF4J directly, or create threads that only run callers' or handlers' code.
+     */
+    public static void assertLoggingNeverBlocksExcept(String... exceptions) throws IOException {
+        assertEquals(
+                new TreeSet<>(List.of(exceptions)),
+                find(ThreadRules::callsThatMayBlockInLogging),
+                "use Log instead of SLF4J, and mark the threads that serve a node with ServingThreads");
+    }
+
+    private interface Rule {
+        Set<String> offendingCalls(byte[] classFile) throws IOException;
+    }
+
+    private static Set<String> find(Rule rule) throws IOException {
         Set<String> found = new TreeSet<>();
         try (Stream<Path> all = Files.walk(Path.of("target", "classes", "io", "sinkron"))) {
             for (Path file :
                     all.filter(path -> path.toString().endsWith(".class")).toList()) {
                 String source = String.valueOf(file.getFileName()).replaceFirst("[$.].*", "");
-                forbiddenCalls(Files.readAllBytes(file)).forEach(call -> found.add(source + " calls " + call));
+                rule.offendingCalls(Files.readAllBytes(file)).forEach(call -> found.add(source + " calls " + call));
             }
         }
-        assertEquals(new TreeSet<>(List.of(exceptions)), found, "use Waits and Interrupter");
+        return found;
+    }
+
+    private static Set<String> callsThatMayBlockInLogging(byte[] classFile) throws IOException {
+        ClassFile type = new ClassFile(classFile);
+        List<String> methods = type.methods.stream().map(type::text).toList();
+        boolean marksThreads = methods.stream().anyMatch(MARKS_THREAD.asMatchPredicate());
+        return methods.stream()
+                .filter(method -> method.equals("org/slf4j/LoggerFactory.getLogger")
+                        || (!marksThreads && NEW_THREAD.matcher(method).matches()))
+                .map(method -> method.substring(method.lastIndexOf('/') + 1))
+                .collect(Collectors.toSet());
     }
 
     static Set<String> forbiddenCalls(byte[] classFile) throws IOException {

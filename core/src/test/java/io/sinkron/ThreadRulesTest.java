@@ -21,6 +21,17 @@ class ThreadRulesTest {
     }
 
     @Test
+    void noServingThreadWaitsForTheLoggingBackend() throws IOException {
+        ThreadRules.assertLoggingNeverBlocksExcept(
+                "BackupFormat calls Thread.<init>",
+                "Log calls LoggerFactory.getLogger",
+                "LogWriter calls LoggerFactory.getLogger",
+                "LogWriter calls Thread.<init>",
+                "LoopThread calls Thread.<init>", // Loop marks it
+                "MessageHandler calls LoggerFactory.getLogger");
+    }
+
+    @Test
     void callsAndMethodReferencesAreFound() throws IOException {
         Consumer<Thread> call = new Consumer<>() {
             @Override

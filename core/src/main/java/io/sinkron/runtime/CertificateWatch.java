@@ -44,7 +44,7 @@ final class CertificateWatch {
 
     CertificateWatch(String name, Platform platform) {
         this.platform = platform;
-        this.reader = platform.pool(name + "-certificates", 1, 1);
+        this.reader = platform.worker(name + "-certificates", 1);
     }
 
     /** Adds an adapter, before {@link #start}. */

@@ -1,11 +1,10 @@
 package io.sinkron.runtime;
 
+import io.sinkron.logging.Log;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Interrupts one task without blocking the caller, and keeps the interrupt away from the thread's next task.
@@ -15,7 +14,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 public final class Interrupter {
-    private static final Logger LOG = LoggerFactory.getLogger(Interrupter.class);
+    private static final Log LOG = Log.of(Interrupter.class);
 
     /**
      * The number of short waits that {@link #end} makes. With one long wait, a single pause of the process could use up

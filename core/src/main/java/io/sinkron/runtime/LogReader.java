@@ -28,12 +28,16 @@ final class LogReader implements Runnable {
      * @param done receives the entries of each request, on the reading thread
      * @param failed receives the exception if a read fails, on the reading thread
      */
-    LogReader(String name, LogStore store, BiConsumer<Fetch, List<LogEntry>> done, Consumer<Throwable> failed) {
+    LogReader(
+            Platform platform,
+            String name,
+            LogStore store,
+            BiConsumer<Fetch, List<LogEntry>> done,
+            Consumer<Throwable> failed) {
         this.store = store;
         this.done = done;
         this.failed = failed;
-        this.thread = new Thread(this, name);
-        thread.setDaemon(true);
+        this.thread = platform.servingThread(name, this);
     }
 
     void start() {

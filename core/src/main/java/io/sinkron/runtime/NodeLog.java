@@ -5,40 +5,34 @@ import io.sinkron.NodeId;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.lock.LockOwner;
+import io.sinkron.logging.Log;
 import io.sinkron.spi.LogStore;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Logs the life of a node in a few lines for operators: the reasons for a delayed start, when it serves, leaders,
- * arriving and leaving nodes, its findings, and why it stops. A thread of its own writes the lines, because a log's
- * destination may block; lines that exceed the buffer are dropped, and a later line counts them. Thread-safe.
+ * arriving and leaving nodes, its findings, and why it stops. All lines go through the
+ * {@link io.sinkron.logging.LogWriter}, so they keep their order and no caller waits for the backend. Thread-safe.
  */
 final class NodeLog {
-    private static final Logger LOG = LoggerFactory.getLogger("io.sinkron.node");
+    private static final Log LOG = Log.of("io.sinkron.node").deferred();
     private static final long WAITING_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long FINDINGS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long DROPPED_NANOS = TimeUnit.MINUTES.toNanos(1);
-    private static final int MAX_LINES_WAITING = 1_024;
     private static final long MEBIBYTE = 1 << 20;
 
     private final NodeId self;
     private final Supplier<List<Finding>> findings;
     private final FindingLog findingLog = new FindingLog(this::warn, this::info);
-    private final AtomicLong lostLines = new AtomicLong();
     private final long waitingNanos;
     private final Platform platform;
-    private final Platform.Pool writer;
     private SortedSet<NodeId> live = new TreeSet<>();
     private Map<NodeId, String> members = Map.of();
     private Optional<NodeId> leader = Optional.empty();
@@ -60,33 +54,14 @@ final class NodeLog {
         this.waitingNanos = waitingNanos;
         this.findings = findings;
         this.platform = platform;
-        this.writer = platform.pool("sinkron-" + self + "-log", 1, MAX_LINES_WAITING);
-    }
-
-    private void write(Runnable line) {
-        try {
-            writer.execute(() -> {
-                line.run();
-                long lost = lostLines.getAndSet(0);
-                if (lost > 0) {
-                    LOG.warn(
-                            "Node {} has dropped {} log messages, because the logging backend was too slow",
-                            self,
-                            lost);
-                }
-            });
-        } catch (RejectedExecutionException full) {
-            // A log that can't keep up loses lines; it never delays the node.
-            lostLines.incrementAndGet();
-        }
     }
 
     private void info(String text) {
-        write(() -> LOG.info("Node {} {}", self, text));
+        LOG.info("Node {} {}", self, text);
     }
 
     void warn(String text) {
-        write(() -> LOG.warn("Node {} {}", self, text));
+        LOG.warn("Node {} {}", self, text);
     }
 
     void starts(String cluster, LogStore.Recovered recovered) {

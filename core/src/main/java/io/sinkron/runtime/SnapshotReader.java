@@ -1,6 +1,7 @@
 package io.sinkron.runtime;
 
 import io.sinkron.NodeId;
+import io.sinkron.logging.Log;
 import io.sinkron.machine.raft.RaftEffects.SnapshotPiece;
 import io.sinkron.machine.raft.RaftMessage;
 import io.sinkron.spi.SnapshotContent;
@@ -9,8 +10,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reads the pieces of the snapshots that this node sends to other members, so that the event loop never waits for the
@@ -20,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class SnapshotReader {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotReader.class);
+    private static final Log LOG = Log.of(SnapshotReader.class);
 
     private final NodeId self;
     private final BiConsumer<NodeId, RaftMessage> ready;
@@ -33,7 +32,7 @@ final class SnapshotReader {
     SnapshotReader(Platform platform, NodeId self, BiConsumer<NodeId, RaftMessage> ready) {
         this.self = self;
         this.ready = ready;
-        this.reader = platform.pool("sinkron-" + self + "-snapshot-reader", 1, Integer.MAX_VALUE);
+        this.reader = platform.worker("sinkron-" + self + "-snapshot-reader", Integer.MAX_VALUE);
     }
 
     void submit(SnapshotPiece piece) {

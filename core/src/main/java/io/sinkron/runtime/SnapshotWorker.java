@@ -31,12 +31,12 @@ final class SnapshotWorker implements Runnable {
      * @param failed receives the exception that stops the thread, on the snapshot thread
      */
     @SuppressWarnings("ThreadPriorityCheck") // Only a hint: no progress depends on it.
-    SnapshotWorker(String name, LogStore store, Consumer<SnapshotResult> done, Consumer<Throwable> failed) {
+    SnapshotWorker(
+            Platform platform, String name, LogStore store, Consumer<SnapshotResult> done, Consumer<Throwable> failed) {
         this.intake = new SnapshotIntake(store);
         this.done = done;
         this.failed = failed;
-        this.thread = new Thread(this, name);
-        thread.setDaemon(true);
+        this.thread = platform.servingThread(name, this);
         thread.setPriority(Thread.MIN_PRIORITY);
     }
 

@@ -1,5 +1,6 @@
 package io.sinkron.runtime;
 
+import io.sinkron.logging.ServingThreads;
 import io.sinkron.machine.cache.LineTable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -36,7 +37,7 @@ final class Ticker implements Runnable {
     Ticker(String name, LineTable lines, int idleTicks) {
         this.lines = lines;
         this.idleTicks = idleTicks;
-        this.thread = new Thread(this, name);
+        this.thread = new Thread(ServingThreads.marked(this), name);
         thread.setDaemon(true);
     }
 

@@ -12,7 +12,8 @@ public interface Adapter {
      * Returns this adapter's current problems. The node adds them to
      * {@linkplain io.sinkron.cluster.ClusterService#findings its own findings}, and logs when a finding appears and
      * when it disappears, so the adapter need not log them. A critical finding makes the node unready. A store's
-     * findings affect only the service for which the cluster uses that store.
+     * findings affect only the service for which the cluster uses that store. An adapter that can never work again, for
+     * example because its thread has died, lists {@link io.sinkron.FindingCode#NODE_STOPPED}, and the node then stops.
      *
      * <p>The node calls this method about once a second, and may call it from any thread at any time, even before the
      * adapter is started and after it is closed. It must answer from memory, without blocking.

@@ -1,5 +1,6 @@
 package io.sinkron.wal;
 
+import io.sinkron.logging.Log;
 import io.sinkron.spi.Disk;
 import io.sinkron.spi.HardState;
 import io.sinkron.spi.LogBatch;
@@ -16,8 +17,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A durable log in files: a segmented write-ahead log with everything in one ordered stream (entries, hard state,
@@ -33,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * <p>Not thread-safe, except {@link #newSnapshot} and {@link #read}; see {@link LogStore}.
  */
 public final class FileLogStore implements LogStore {
-    private static final Logger LOG = LoggerFactory.getLogger(FileLogStore.class);
+    private static final Log LOG = Log.of(FileLogStore.class);
 
     private final Disk disk;
     private final SegmentFiles files;

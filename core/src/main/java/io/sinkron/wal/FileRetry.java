@@ -1,5 +1,6 @@
 package io.sinkron.wal;
 
+import io.sinkron.logging.Log;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.AccessDeniedException;
@@ -15,8 +16,6 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Opens, renames and deletes files, and retries while the operating system refuses for a reason that may pass. This is
@@ -42,7 +41,7 @@ public final class FileRetry {
     /** An instance that never retries. */
     static final FileRetry NONE = new FileRetry(Duration.ZERO, IS_WINDOWS);
 
-    private static final Logger LOG = LoggerFactory.getLogger(FileRetry.class);
+    private static final Log LOG = Log.of(FileRetry.class);
     private static final long FIRST_PAUSE_MILLIS = 5;
     private static final long LONGEST_PAUSE_MILLIS = 500;
 

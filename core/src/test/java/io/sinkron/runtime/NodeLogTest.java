@@ -11,6 +11,7 @@ import io.sinkron.Finding;
 import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
+import io.sinkron.TestLog;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.Setting;
@@ -54,7 +55,9 @@ class NodeLogTest {
 
     @BeforeEach
     void listen() {
+        TestLog.awaitWritten();
         logger.setLevel(Level.INFO);
+        logger.setAdditive(false);
         appender.start();
         logger.addAppender(appender);
     }
@@ -62,6 +65,7 @@ class NodeLogTest {
     @AfterEach
     void stop() {
         logger.detachAppender(appender);
+        logger.setAdditive(true);
         logger.setLevel(null);
     }
 
@@ -96,19 +100,19 @@ class NodeLogTest {
         NodeLog log = new NodeLog(N1, new SystemPlatform("test"), List::of, NEVER);
         // The appender takes its own lock for each line.
         synchronized (appender) {
-            for (int i = 0; i < 2_000; i++) {
+            for (int i = 0; i < 10_000; i++) {
                 log.warn("says");
             }
         }
         // Takes every line, so that none arrives during the next test.
         int accounted = 0;
-        while (accounted < 2_000) {
+        while (accounted < 10_000) {
             String line = lines.take();
-            Matcher lost = Pattern.compile("Node n1 has dropped ([0-9]+) log messages.*")
+            Matcher lost = Pattern.compile("Sinkron has dropped ([0-9]+) log messages.*")
                     .matcher(line);
             accounted += lost.matches() ? Integer.parseInt(lost.group(1)) : line.equals("Node n1 says") ? 1 : 0;
         }
-        assertEquals(2_000, accounted);
+        assertEquals(10_000, accounted);
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.netty.resolver.dns.NoopDnsCnameCache;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
+import io.sinkron.logging.ServingThreads;
 import io.sinkron.runtime.SystemPlatform;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -138,7 +139,7 @@ final class FreshNames {
                 askedOfJvm.remove(name);
             }
         };
-        Thread asker = new Thread(lookUp, "sinkron-redis-resolver");
+        Thread asker = new Thread(ServingThreads.marked(lookUp), "sinkron-redis-resolver");
         asker.setDaemon(true);
         SystemPlatform.shared().start(asker);
         return found;

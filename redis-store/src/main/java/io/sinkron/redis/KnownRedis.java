@@ -1,5 +1,6 @@
 package io.sinkron.redis;
 
+import io.sinkron.logging.Log;
 import io.sinkron.redis.RedisServers.Slots;
 import io.sinkron.wal.FileRetry;
 import java.io.IOException;
@@ -12,8 +13,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Manages the file {@code redis} in a node's data directory, which records the Redis that the node has used
@@ -23,7 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class KnownRedis {
-    private static final Logger LOG = LoggerFactory.getLogger(KnownRedis.class);
+    private static final Log LOG = Log.of(KnownRedis.class);
 
     /** Retries a refused rename only briefly, because the thread that writes the file also runs the store's timers. */
     private static final FileRetry RETRY = FileRetry.upTo(Duration.ofSeconds(2));

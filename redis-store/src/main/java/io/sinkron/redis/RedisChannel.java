@@ -15,6 +15,7 @@ import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
 import io.lettuce.core.protocol.ProtocolKeyword;
 import io.netty.util.concurrent.EventExecutor;
+import io.sinkron.logging.Log;
 import io.sinkron.spi.Reconnection;
 import io.sinkron.spi.Reconnection.Sign;
 import io.sinkron.spi.StoreException;
@@ -31,8 +32,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One connection at a time, with a bound on its commands in progress. All stages fail with {@link StoreException} only. Commands that are sent in an
@@ -84,7 +83,7 @@ final class RedisChannel {
         }
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(RedisChannel.class);
+    private static final Log LOG = Log.of(RedisChannel.class);
     private static final ByteArrayCodec CODEC = ByteArrayCodec.INSTANCE;
 
     /** The timeout of an attempt to reconnect. The next attempt resolves the name again. */

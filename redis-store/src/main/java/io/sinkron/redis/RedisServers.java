@@ -32,6 +32,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Makes connections to the primary that the URI leads to at that moment. The name is resolved, and Sentinel asked, for each of them, and a connection counts
@@ -349,7 +350,8 @@ final class RedisServers implements AutoCloseable {
 
     /** Returns what is wrong with all connections alike. */
     List<Finding> findings() {
-        return buffers.findings();
+        return Stream.concat(buffers.findings().stream(), dialer.findings().stream())
+                .toList();
     }
 
     /** Closes one connection. Idempotent. */

@@ -1,5 +1,6 @@
 package io.sinkron.redis;
 
+import io.sinkron.logging.Log;
 import io.sinkron.spi.MemoryStore;
 import io.sinkron.spi.QueueStore;
 import java.io.IOException;
@@ -11,8 +12,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The two stores kept in one Redis (6.2 or newer: a primary, alone or behind Sentinel, or a Redis Cluster). When Redis gets another primary they find it by themselves, by its
@@ -44,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * outcome, repeating it continues it.
  */
 public final class RedisStores implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(RedisStores.class);
+    private static final Log LOG = Log.of(RedisStores.class);
 
     /** Bounds a first connection as a whole; its steps have bounds of their own, but a busy machine may take long over each. */
     private static final Duration START = Duration.ofSeconds(30);

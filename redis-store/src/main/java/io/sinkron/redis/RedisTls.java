@@ -3,6 +3,7 @@ package io.sinkron.redis;
 import io.lettuce.core.SslOptions;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.sinkron.CertificateExpiry;
+import io.sinkron.logging.Log;
 import io.sinkron.pem.Expiries;
 import io.sinkron.pem.Pem;
 import java.io.File;
@@ -20,8 +21,6 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The certificates for TLS to Redis and Sentinel: the PEM files that the URI names, otherwise the JVM's key store and
@@ -29,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class RedisTls {
-    private static final Logger LOG = LoggerFactory.getLogger(RedisTls.class);
+    private static final Log LOG = Log.of(RedisTls.class);
     private static final String KEY_STORE = "javax.net.ssl.keyStore";
 
     private final RedisAddress address;

@@ -8,6 +8,7 @@ import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
 import io.lettuce.core.pubsub.RedisPubSubAdapter;
 import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
+import io.sinkron.logging.Log;
 import io.sinkron.redis.RedisAddress.Host;
 import io.sinkron.runtime.Waits;
 import io.sinkron.spi.StoreException;
@@ -20,8 +21,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The connection to one Redis Sentinel, which queries it for the primary and subscribes to its fail-over events. After
@@ -42,7 +41,7 @@ final class SentinelConnection {
     private record Link(
             StatefulRedisConnection<String, String> questions, StatefulRedisPubSubConnection<String, String> events) {}
 
-    private static final Logger LOG = LoggerFactory.getLogger(SentinelConnection.class);
+    private static final Log LOG = Log.of(SentinelConnection.class);
     private static final String SWITCHED = "+switch-master";
     private static final String[] EVENTS = {"+try-failover", "+elected-leader", SWITCHED};
 

@@ -15,6 +15,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.netty.resolver.HostsFileEntriesProvider;
 import io.netty.resolver.dns.SingletonDnsServerAddressStreamProvider;
 import io.sinkron.LeftThreads;
+import io.sinkron.TestLog;
 import java.io.IOException;
 import java.io.StringReader;
 import java.net.DatagramSocket;
@@ -69,6 +70,7 @@ class RedisStartTest {
     }
 
     private List<ILoggingEvent> logged() {
+        TestLog.awaitWritten();
         synchronized (log) {
             return List.copyOf(log.list);
         }

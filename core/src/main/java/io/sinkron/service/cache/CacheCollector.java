@@ -7,6 +7,7 @@ import io.sinkron.cache.Durability;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.cluster.Role;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.logging.Log;
 import io.sinkron.machine.cache.CacheAnswer.Listed;
 import io.sinkron.machine.cache.CacheAnswer.Swept;
 import io.sinkron.machine.cache.CacheAnswer.VersionMismatch;
@@ -30,8 +31,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Removes the entries of cleared and destroyed caches from main memory, the store that holds all cache entries. Each
@@ -54,7 +53,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class CacheCollector {
-    private static final Logger LOG = LoggerFactory.getLogger(CacheCollector.class);
+    private static final Log LOG = Log.of(CacheCollector.class);
 
     /**
      * The time between two checks for a due search, and between the two passes of a sweep. It is long enough for all

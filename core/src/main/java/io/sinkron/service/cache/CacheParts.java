@@ -4,13 +4,12 @@ import io.sinkron.BadRequestException;
 import io.sinkron.Bytes;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.common.Arguments;
+import io.sinkron.logging.Log;
 import io.sinkron.machine.cache.CacheRequest.Update;
 import io.sinkron.machine.cache.CacheRequest.Updater;
 import io.sinkron.service.Operation;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The parts that all operations of one cache use. */
 record CacheParts<K, V>(
@@ -21,7 +20,7 @@ record CacheParts<K, V>(
         EntryLines generation,
         EntryFormat<K, V> format,
         UseCounters counters) {
-    private static final Logger LOG = LoggerFactory.getLogger(CacheParts.class);
+    private static final Log LOG = Log.of(CacheParts.class);
 
     /** The entry that a function on this thread is computing; null for none. */
     private static final ThreadLocal<Entry> COMPUTED = new ThreadLocal<>();

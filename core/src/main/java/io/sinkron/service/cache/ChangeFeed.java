@@ -6,6 +6,7 @@ import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeEvent.KeyChanged;
 import io.sinkron.cluster.View;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.logging.Log;
 import io.sinkron.machine.cache.CacheEffect;
 import io.sinkron.machine.cache.CacheRequest.Listen;
 import io.sinkron.runtime.Events;
@@ -16,8 +17,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tells the cluster which caches this node listens to, and hands what comes in to each. No member keeps the changes for
@@ -25,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * is over, so that what they read then is complete. Thread-safe.
  */
 public final class ChangeFeed {
-    private static final Logger LOG = LoggerFactory.getLogger(ChangeFeed.class);
+    private static final Log LOG = Log.of(ChangeFeed.class);
 
     /** The time for an announcement to reach all members, with one repetition, and for earlier writes to end. */
     private static final long SETTLE_NANOS = 300_000_000;
@@ -56,8 +55,10 @@ public final class ChangeFeed {
             return;
         }
         if (cache.isEmpty() && calls.rights().isPresent()) {
-            LOG.warn("Listeners of the unnamed cache get no events at a client that is limited to a service;"
-                    + " use a named cache");
+            // Deferred, because the thread that delivers the events needs this monitor.
+            LOG.deferred()
+                    .warn("Listeners of the unnamed cache get no events at a client that is limited to a service;"
+                            + " use a named cache");
         }
         if (subscription == null) {
             lost = 0;

@@ -9,6 +9,7 @@ import io.sinkron.cache.CacheEntry;
 import io.sinkron.common.Arguments;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.common.XxHash64;
+import io.sinkron.logging.Log;
 import io.sinkron.machine.cache.CacheAnswer.Value;
 import io.sinkron.machine.cache.LoadTimes;
 import java.nio.ByteBuffer;
@@ -17,8 +18,6 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The encoding of a cache's keys and values in their lines. The cache without a name stores values as its codec makes
@@ -36,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * {@link #ENDLESS_MILLIS} after its load, so every release knows its age. Thread-safe.
  */
 final class EntryFormat<K, V> {
-    private static final Logger LOG = LoggerFactory.getLogger(EntryFormat.class);
+    private static final Log LOG = Log.of(EntryFormat.class);
 
     private static final int LOADED = CacheKeys.LOADED;
     private static final int IDLE = 2;

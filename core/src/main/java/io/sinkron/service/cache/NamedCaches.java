@@ -7,6 +7,7 @@ import io.sinkron.cache.Durability;
 import io.sinkron.cache.PartitionPolicy;
 import io.sinkron.cluster.NodeStatus.MemberState;
 import io.sinkron.common.Arguments;
+import io.sinkron.logging.Log;
 import io.sinkron.machine.cache.CacheOptions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,12 +15,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The caches that are open at this node. Thread-safe. */
 public final class NamedCaches {
-    private static final Logger LOG = LoggerFactory.getLogger(NamedCaches.class);
+    private static final Log LOG = Log.of(NamedCaches.class);
 
     private final LineCalls lines;
     private final ChangeFeed feed;

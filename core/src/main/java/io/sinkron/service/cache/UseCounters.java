@@ -2,17 +2,16 @@ package io.sinkron.service.cache;
 
 import io.sinkron.CodecException;
 import io.sinkron.cache.CacheStatistics;
+import io.sinkron.logging.Log;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The counters of one cache at this node. Thread-safe. */
 @NullMarked
 final class UseCounters {
-    private static final Logger LOG = LoggerFactory.getLogger(UseCounters.class);
+    private static final Log LOG = Log.of(UseCounters.class);
 
     /** Reads that this node has answered from its local copy. */
     final LongAdder localHits = new LongAdder();

@@ -6,6 +6,7 @@ import io.sinkron.Refusal;
 import io.sinkron.cache.CacheWriter;
 import io.sinkron.cache.WriterFailedException;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.logging.Log;
 import io.sinkron.machine.cache.CacheAnswer.BeingLoaded;
 import io.sinkron.machine.cache.CacheAnswer.ClaimLost;
 import io.sinkron.machine.cache.CacheAnswer.Claimed;
@@ -28,8 +29,6 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Passes a cache's writes to its {@link CacheWriter}, which updates the application's database (the <em>store</em>).
@@ -48,7 +47,7 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 @SuppressWarnings("FutureReturnValueIgnored") // thenCompose takes the futures that handle returns
 final class WriteThrough<K, V> {
-    private static final Logger LOG = LoggerFactory.getLogger(WriteThrough.class);
+    private static final Log LOG = Log.of(WriteThrough.class);
 
     private static final Duration CLAIM_MARGIN = Duration.ofSeconds(2);
 

@@ -5,13 +5,12 @@ import io.sinkron.SinkronException;
 import io.sinkron.lock.JobTimer;
 import io.sinkron.lock.LockAdministration;
 import io.sinkron.lock.LockOperations;
+import io.sinkron.logging.Log;
 import io.sinkron.service.Calls;
 import io.sinkron.service.job.AttemptCount;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Delays the catch-up runs of a job that keeps crashing its process. A <em>tick</em> is a time at which the job is due,
@@ -23,7 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class CrashBackoff {
-    private static final Logger LOG = LoggerFactory.getLogger(JobTimer.class);
+    private static final Log LOG = Log.of(JobTimer.class);
 
     /** The time from the start of a crashed run to the start of the next, by number of crashes. The last repeats. */
     private static final long[] PAUSE_MINUTES = {1, 4, 16, 60};

@@ -5,6 +5,7 @@ import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockTimeoutException;
+import io.sinkron.logging.Log;
 import io.sinkron.service.Blocking;
 import io.sinkron.service.Calls;
 import java.time.Duration;
@@ -22,8 +23,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Adapts the cluster's locks to {@link Lock}. Each thread's lock handles are kept in this class, so all {@code Lock}
@@ -33,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class JdkLocks {
-    private static final Logger LOG = LoggerFactory.getLogger(JdkLocks.class);
+    private static final Log LOG = Log.of(JdkLocks.class);
     private static final long WATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Calls calls;

@@ -7,6 +7,7 @@ import io.sinkron.runtime.Platform;
 import io.sinkron.service.Calls;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArraySet;
@@ -76,9 +77,11 @@ public final class KeptSession {
             grants.loseRest();
             return false;
         }
-        grants.logLoss(why);
+        Optional<String> locks = grants.describeHeld();
         tellHolders();
         gone.complete(null);
+        locks.ifPresent(held -> GrantHandle.LOG.warn(
+                "Node {} has lost {}: {}", calls.port().status().self(), held, why.getMessage()));
         return true;
     }
 

@@ -1,5 +1,6 @@
 package io.sinkron.service.lock;
 
+import io.sinkron.logging.Log;
 import io.sinkron.runtime.Callbacks;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -7,8 +8,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs the application's {@code onLost} actions once, when a lock, a session or a leadership has ended, and reports
@@ -19,7 +18,7 @@ final class LossNotice {
     /** How long a close waits by default for the {@code onLost} actions to return. */
     static final Duration PATIENCE = Duration.ofSeconds(1);
 
-    private static final Logger LOG = LoggerFactory.getLogger(LossNotice.class);
+    private static final Log LOG = Log.of(LossNotice.class);
 
     private final Callbacks callbacks;
     private final List<Runnable> actions = new ArrayList<>(0);

@@ -39,16 +39,9 @@ final class SessionGrants implements GrantHandle.Session {
         this.lease = lease;
     }
 
-    /** Logs that the locks are lost with their session, if there are any. */
-    void logLoss(SinkronException why) {
-        held.values().stream()
-                .findFirst()
-                .ifPresent(handle -> GrantHandle.LOG.warn(
-                        "Node {} has lost {} lock(s), such as {}: {}",
-                        calls.port().status().self(),
-                        held.size(),
-                        handle,
-                        why.getMessage()));
+    /** Describes the locks that the session holds, for the log; empty if it holds none. */
+    Optional<String> describeHeld() {
+        return held.values().stream().findFirst().map(handle -> held.size() + " lock(s), such as " + handle);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.sinkron.service.queue;
 
+import io.sinkron.logging.Log;
 import io.sinkron.runtime.Interrupter;
 import io.sinkron.runtime.Platform;
 import java.util.ArrayDeque;
@@ -11,8 +12,6 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The thread pool that queue subscriptions share for their handlers. It grows and shrinks with the number of running
@@ -25,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class HandlerThreads {
-    private static final Logger LOG = LoggerFactory.getLogger(HandlerThreads.class);
+    private static final Log LOG = Log.of(HandlerThreads.class);
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** Work for a thread. Exactly one of the two methods is called. */
@@ -111,7 +110,8 @@ final class HandlerThreads {
         }
         try {
             Thread successor = Objects.requireNonNull(
-                    factory.newThread(() -> work(true)), "the consumer's thread factory returned null");
+                    factory.newThread(platform.guarded(() -> work(true))),
+                    "the consumer's thread factory returned null");
             successor.setContextClassLoader(Thread.currentThread().getContextClassLoader());
             successor.start();
         } catch (Throwable none) {

@@ -5,6 +5,7 @@ import io.sinkron.Bytes;
 import io.sinkron.ServiceKind;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.Durability;
+import io.sinkron.logging.Log;
 import io.sinkron.machine.cache.CacheAnswer;
 import io.sinkron.machine.cache.CacheAnswer.Updated;
 import io.sinkron.machine.cache.CacheRequest;
@@ -29,8 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One call of {@code sendLatest}, which replaces the waiting message that has the same key. A <em>ticket</em> is a
@@ -55,7 +54,7 @@ final class LatestSend {
     private static final long LINGER_MILLIS = 10_000;
 
     private static final long NO_TICKET = 0;
-    private static final Logger LOG = LoggerFactory.getLogger(LatestSend.class);
+    private static final Log LOG = Log.of(LatestSend.class);
 
     private final Calls calls;
     private final String queue;

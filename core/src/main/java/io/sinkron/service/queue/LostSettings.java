@@ -1,17 +1,16 @@
 package io.sinkron.service.queue;
 
+import io.sinkron.logging.Log;
 import io.sinkron.queue.QueueSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Warns when {@code configure} resets a queue's earlier settings by omitting them, which is rarely intended. */
 @NullMarked
 final class LostSettings {
-    private static final Logger LOG = LoggerFactory.getLogger(LostSettings.class);
+    private static final Log LOG = Log.of(LostSettings.class);
     private static final List<Map.Entry<String, Function<QueueSettings, Object>>> SETTINGS = List.of(
             Map.entry("deadLetterQueue", settings -> settings.deadLetter().orElse("")),
             Map.entry("maxDeliveries", QueueSettings::maxDeliveries),

@@ -1,5 +1,6 @@
 package io.sinkron.service.queue;
 
+import io.sinkron.logging.Log;
 import io.sinkron.machine.queue.RequestRules;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.SendObserver;
@@ -12,13 +13,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Reports the start and the end of one send to the {@link SendObserver}, and adds the observer's headers. */
 @NullMarked
 final class ObservedSend {
-    private static final Logger LOG = LoggerFactory.getLogger(ObservedSend.class);
+    private static final Log LOG = Log.of(ObservedSend.class);
     private static final ObservedSend UNOBSERVED = new ObservedSend(Map.of(), failure -> {});
 
     private final Map<String, String> headers;

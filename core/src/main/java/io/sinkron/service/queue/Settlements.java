@@ -4,6 +4,7 @@ import io.sinkron.BadRequestException;
 import io.sinkron.IndeterminateException;
 import io.sinkron.SinkronException;
 import io.sinkron.common.Limits;
+import io.sinkron.logging.Log;
 import io.sinkron.machine.queue.QueueTable;
 import io.sinkron.queue.ClientQueues.Settled;
 import io.sinkron.queue.ConsumerOptions;
@@ -15,8 +16,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * <em>Settles</em> the deliveries of one subscription, which means that it acknowledges them or returns their messages
@@ -26,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class Settlements {
-    private static final Logger LOG = LoggerFactory.getLogger(Settlements.class);
+    private static final Log LOG = Log.of(Settlements.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final String STALE = "the delivery had ended, by a timeout, a purge or the end of the session";
 

@@ -9,4 +9,9 @@ class ThreadRulesTest {
     void waitsAndInterruptsAreSafe() throws IOException {
         ThreadRules.assertKeptExcept();
     }
+
+    @Test
+    void noServingThreadWaitsForTheLoggingBackend() throws IOException {
+        ThreadRules.assertLoggingNeverBlocksExcept();
+    }
 }

@@ -3,6 +3,7 @@ package io.sinkron.outbox;
 import io.sinkron.BadRequestException;
 import io.sinkron.Bytes;
 import io.sinkron.common.Rights;
+import io.sinkron.logging.Log;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.QueueFullException;
 import io.sinkron.runtime.Failures;
@@ -19,8 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends the waiting rows of the outbox table to their queues. A <i>pass</i> visits the queues in the order of their
@@ -30,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class Forwarder {
-    private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
+    private static final Log LOG = Log.of(Forwarder.class);
     private static final int MAX_BATCH_BYTES = 1 << 20;
     private static final int MAX_STEP_BYTES = 4 << 20;
     private static final int MAX_STEP_QUEUES = 32;

@@ -1,6 +1,7 @@
 package io.sinkron.outbox;
 
 import io.sinkron.Sinkron;
+import io.sinkron.logging.Log;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -10,8 +11,6 @@ import java.util.Map;
 import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Connects the Spring Boot starter's outbox inserts to its {@linkplain OutboxRelay relay}. It wakes the relay after a
@@ -23,7 +22,7 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 @SuppressWarnings("InvalidBlockTag") // Javadoc allows @hidden on a type
 public final class ManagedOutbox {
-    private static final Logger LOG = LoggerFactory.getLogger(ManagedOutbox.class);
+    private static final Log LOG = Log.of(ManagedOutbox.class);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
     private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 

@@ -61,7 +61,7 @@ class H2OutboxTest extends OutboxContract {
             for (int i = 0; i < 4; i++) {
                 forward(eager);
             }
-            assertEquals(1, warnings.lines.size());
+            assertEquals(1, warnings.lines().size());
         }
         assertEquals(List.of(40, 40, 40, 40, 40), batches);
         assertEquals(List.of(bodies(40)), drain(name));

@@ -405,8 +405,8 @@ abstract class OutboxContract {
                 await("the lone relay has noticed", () -> !lone.isActive());
                 cluster.release();
             }
-            assertEquals(1, warnings.lines.size());
-            assertTrue(warnings.lines.get(0).endsWith("DELETE FROM sinkron_outbox_lease"));
+            assertEquals(1, warnings.lines().size());
+            assertTrue(warnings.lines().get(0).endsWith("DELETE FROM sinkron_outbox_lease"));
         }
         assertEquals(List.of(), drain(name));
 
@@ -494,7 +494,7 @@ abstract class OutboxContract {
                 }
                 commit(new ManagedOutbox(database.pool), database.pool);
             }
-            assertEquals(List.of(), later.lines, "neither with a relay for the tenant, nor with a disabled one");
+            assertEquals(List.of(), later.lines(), "neither with a relay for the tenant, nor with a disabled one");
         }
     }
 
@@ -506,7 +506,7 @@ abstract class OutboxContract {
                 relay) {
             commit(outbox, target);
             commit(outbox, target);
-            return warnings.lines;
+            return warnings.lines();
         }
     }
 

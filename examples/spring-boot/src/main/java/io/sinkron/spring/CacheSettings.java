@@ -4,6 +4,7 @@ import io.sinkron.Bytes;
 import io.sinkron.Codec;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.Durability;
+import io.sinkron.logging.Log;
 import io.sinkron.spring.SinkronProperties.CacheOptions;
 import io.sinkron.spring.cache.CacheSetup;
 import java.time.Duration;
@@ -18,8 +19,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.convert.DurationStyle;
@@ -32,7 +31,7 @@ import org.springframework.util.unit.DataSize;
  */
 @NullMarked
 final class CacheSettings {
-    private static final Logger LOG = LoggerFactory.getLogger(CacheSettings.class);
+    private static final Log LOG = Log.of(CacheSettings.class);
     private static final Codec<Bytes> STORED =
             Codec.of("spring-json", Bytes::array, Bytes::wrap).immutable();
     private static final String CAFFEINE = "spring.cache.caffeine.spec";

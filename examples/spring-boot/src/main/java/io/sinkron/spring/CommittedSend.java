@@ -3,6 +3,7 @@ package io.sinkron.spring;
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.IndeterminateException;
+import io.sinkron.logging.Log;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.runtime.Failures;
@@ -14,8 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends one message after its transaction has committed, when the application can't repeat the send any more. The
@@ -28,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class CommittedSend {
-    private static final Logger LOG = LoggerFactory.getLogger(QueueSender.class);
+    private static final Log LOG = Log.of(QueueSender.class);
     private static final Duration PAUSE = Duration.ofMillis(200);
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 

@@ -10,19 +10,18 @@ import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
 import io.sinkron.UnavailableException;
 import io.sinkron.common.Rights;
+import io.sinkron.logging.Log;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.runtime.SystemPlatform;
 import io.sinkron.spring.support.Futures;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Applies the settings in {@code sinkron.queues} to one queue. */
 @NullMarked
 final class QueueConfigurer {
-    private static final Logger LOG = LoggerFactory.getLogger(QueueConfigurer.class);
+    private static final Log LOG = Log.of(QueueConfigurer.class);
 
     private QueueSettings settings = QueueSettings.defaults();
 

@@ -1,9 +1,8 @@
 package io.sinkron.spring;
 
+import io.sinkron.logging.Log;
 import io.sinkron.spring.cache.ProviderChoice;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -34,7 +33,7 @@ import org.springframework.context.annotation.Role;
 @ConditionalOnBean(CacheAspectSupport.class)
 @ConditionalOnMissingBean(value = CacheManager.class, name = "cacheResolver")
 final class SwitchedOffAutoConfiguration {
-    private static final Logger LOG = LoggerFactory.getLogger(SwitchedOffAutoConfiguration.class);
+    private static final Log LOG = Log.of(SwitchedOffAutoConfiguration.class);
 
     @Bean
     ConcurrentMapCacheManager cacheManager() {

@@ -4,6 +4,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import io.sinkron.TestLog;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
@@ -19,6 +20,7 @@ final class Logs extends AppenderBase<ILoggingEvent> implements AutoCloseable {
     }
 
     Logs(String name) {
+        TestLog.awaitWritten();
         logger = (Logger) LoggerFactory.getLogger(name);
         before = logger.getLevel();
         logger.setLevel(Level.INFO);
@@ -33,6 +35,7 @@ final class Logs extends AppenderBase<ILoggingEvent> implements AutoCloseable {
 
     /** Returns the lines that have all these texts. A line has its level, its message and its MDC. */
     List<String> with(String... texts) {
+        TestLog.awaitWritten();
         return lines.stream()
                 .filter(line -> List.of(texts).stream().allMatch(line::contains))
                 .toList();
@@ -46,6 +49,7 @@ final class Logs extends AppenderBase<ILoggingEvent> implements AutoCloseable {
 
     @Override
     public String toString() {
+        TestLog.awaitWritten();
         return String.join("\n", lines);
     }
 }

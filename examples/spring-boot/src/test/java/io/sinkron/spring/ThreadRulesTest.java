@@ -9,4 +9,14 @@ class ThreadRulesTest {
     void waitsAndInterruptsAreSafe() throws IOException {
         ThreadRules.assertKeptExcept();
     }
+
+    @Test
+    void noServingThreadWaitsForTheLoggingBackend() throws IOException {
+        ThreadRules.assertLoggingNeverBlocksExcept(
+                // It must also load beside a core of another release.
+                "ArtifactVersions calls LoggerFactory.getLogger",
+                "JobSubscription calls Thread.<init>",
+                "QueueListeners calls Thread.<init>",
+                "UnfinishedTicks calls Thread.<init>");
+    }
 }

@@ -11,6 +11,8 @@ import io.sinkron.examples.http.Response;
 import io.sinkron.examples.http.ResponseStream;
 import io.sinkron.examples.http.Role;
 import io.sinkron.examples.http.Router;
+import io.sinkron.logging.Log;
+import io.sinkron.logging.ServingThreads;
 import java.io.ByteArrayOutputStream;
 import java.util.HashMap;
 import java.util.List;
@@ -19,14 +21,12 @@ import java.util.TreeMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * {@code GET /events}: what happens at this node, or with {@code scope=cluster} at all nodes, as server-sent events. Subscribes to the node only while there are readers. Thread-safe.
  */
 final class EventRoutes {
-    private static final Logger LOG = LoggerFactory.getLogger(EventRoutes.class);
+    private static final Log LOG = Log.of(EventRoutes.class);
 
     /** Each event costs a write a reader, on the threads that answer requests. */
     private static final int MAX_READERS = 1_000;
@@ -99,7 +99,7 @@ final class EventRoutes {
             lostBefore = 0;
             subscription = cluster.subscribe(this::happened);
             sender = Executors.newSingleThreadScheduledExecutor(task -> {
-                Thread thread = new Thread(task, "sinkron-" + self + "-event-stream");
+                Thread thread = new Thread(ServingThreads.marked(task), "sinkron-" + self + "-event-stream");
                 thread.setDaemon(true);
                 return thread;
             });
@@ -157,7 +157,7 @@ final class EventRoutes {
             if (turn % (SIGN_OF_LIFE_SECONDS * TURNS_A_SECOND) == 0) {
                 feeds.values().forEach(EventFeed::signOfLife);
             }
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             LOG.warn("Could not send events to the readers of /events, who may miss some", e);
         }
     }

@@ -10,15 +10,14 @@ import io.sinkron.examples.http.ProblemException;
 import io.sinkron.examples.json.JsonException;
 import io.sinkron.lock.DeadlockException;
 import io.sinkron.lock.LockTimeoutException;
+import io.sinkron.logging.Log;
 import io.sinkron.spi.QueueAnswer.StaleEpoch;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Maps failures to HTTP answers, as specified in the API's table of errors. Stateless. */
 final class Failures {
-    private static final Logger LOG = LoggerFactory.getLogger(Failures.class);
+    private static final Log LOG = Log.of(Failures.class);
 
     private Failures() {}
 

@@ -6,6 +6,7 @@ import io.sinkron.cluster.ClusterService;
 import io.sinkron.common.Limits;
 import io.sinkron.examples.http.HostNames;
 import io.sinkron.examples.http.Pending;
+import io.sinkron.logging.Log;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -21,15 +22,13 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reads the events of the other live nodes at their HTTP API: one stream a node, however many clients read them here. A stream that breaks is opened anew by the next
  * {@link #connect}. Events of locks are left out: each node has the same ones. Confined to one thread, except for the events that come in and {@link #present}.
  */
 final class PeerEvents {
-    private static final Logger LOG = LoggerFactory.getLogger(PeerEvents.class);
+    private static final Log LOG = Log.of(PeerEvents.class);
     private static final Duration PATIENCE = Duration.ofSeconds(3);
     private static final int MAX_EVENT_CHARS = 64 * 1024;
 

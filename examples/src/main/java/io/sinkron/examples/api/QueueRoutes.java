@@ -10,6 +10,7 @@ import io.sinkron.examples.http.Response;
 import io.sinkron.examples.http.Router;
 import io.sinkron.examples.json.JsonException;
 import io.sinkron.examples.json.JsonObject;
+import io.sinkron.logging.Log;
 import io.sinkron.queue.ClientQueues;
 import io.sinkron.queue.ClientQueues.ClientMessage;
 import io.sinkron.queue.Message;
@@ -22,12 +23,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** {@code /queues}. */
 final class QueueRoutes {
-    private static final Logger LOG = LoggerFactory.getLogger(QueueRoutes.class);
+    private static final Log LOG = Log.of(QueueRoutes.class);
 
     private static final int MAX_REDRIVEN = 1_000_000;
     private static final Map<String, MessageState> STATES = new TreeMap<>(

@@ -12,14 +12,13 @@ import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.ClientSessions.ClientSession;
 import io.sinkron.lock.LockAdministration;
 import io.sinkron.lock.SessionStatus;
+import io.sinkron.logging.Log;
 import java.time.Duration;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** {@code /sessions}. */
 final class SessionRoutes {
-    private static final Logger LOG = LoggerFactory.getLogger(SessionRoutes.class);
+    private static final Log LOG = Log.of(SessionRoutes.class);
 
     private static final long DEFAULT_TTL_MILLIS = 30_000;
     private static final int MAX_SESSIONS = 10_000;

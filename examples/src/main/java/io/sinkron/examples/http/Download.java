@@ -1,18 +1,18 @@
 package io.sinkron.examples.http;
 
+import io.sinkron.logging.Log;
+import io.sinkron.logging.ServingThreads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * An HTTP response body that is copied from a blocking stream on a dedicated thread, as fast as the client reads it.
  */
 @NullMarked
 public final class Download implements ResponseStream {
-    private static final Logger LOG = LoggerFactory.getLogger(Download.class);
+    private static final Log LOG = Log.of(Download.class);
     private static final int PIECE_BYTES = 256 << 10;
     private static final long STALL_SECONDS = 60;
     private static final long PAUSE_MILLIS = 2;
@@ -34,7 +34,7 @@ public final class Download implements ResponseStream {
 
     @Override
     public Runnable begin(Sink sink) {
-        Thread sender = new Thread(() -> send(sink), "sinkron-download");
+        Thread sender = new Thread(ServingThreads.marked(() -> send(sink)), "sinkron-download");
         sender.setDaemon(true);
         sender.start();
         return sender::interrupt;

@@ -2,16 +2,15 @@ package io.sinkron.examples.server;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.sinkron.examples.http.HttpServer;
+import io.sinkron.logging.Log;
 import java.lang.management.ManagementFactory;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Bounds the number of HTTP connections by the process's limit of open files, less a reserve for the log, the peers and Redis: clients must not be able to
  * use those up.
  */
 final class OpenFiles {
-    private static final Logger LOG = LoggerFactory.getLogger(OpenFiles.class);
+    private static final Log LOG = Log.of(OpenFiles.class);
 
     /** Segments, snapshots, the lock file, and the directory while it is forced. */
     private static final int FOR_LOG = 16;

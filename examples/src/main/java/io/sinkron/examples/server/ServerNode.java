@@ -12,6 +12,7 @@ import io.sinkron.examples.http.Problem;
 import io.sinkron.examples.http.Request;
 import io.sinkron.examples.http.Response;
 import io.sinkron.examples.http.Router;
+import io.sinkron.logging.Log;
 import io.sinkron.redis.RedisOptions;
 import io.sinkron.redis.RedisStores;
 import io.sinkron.spi.Transport;
@@ -27,15 +28,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A running node: the library with its transport and stores, and the HTTP API in front of it. Its port answers from the start on, with 503
  * until the library is there. Thread-safe.
  */
 public final class ServerNode implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(ServerNode.class);
+    private static final Log LOG = Log.of(ServerNode.class);
 
     private final HostPort http;
     private final HttpServer server;
@@ -203,9 +202,9 @@ public final class ServerNode implements AutoCloseable {
         return sinkron.whenReady();
     }
 
-    /** Done when the node has stopped; fails with the reason if it had to stop. */
+    /** Done when the node has stopped; fails with the reason if it had to stop, or if its HTTP server is broken. */
     public CompletionStage<Void> whenStopped() {
-        return sinkron.whenStopped();
+        return sinkron.whenStopped().applyToEither(server.whenBroken(), stopped -> stopped);
     }
 
     /** Ends what is being handled, hands over to the other nodes what this one has, and stops. Idempotent, blocks for a few seconds at most. */

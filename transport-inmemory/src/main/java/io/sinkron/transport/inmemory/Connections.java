@@ -1,6 +1,9 @@
 package io.sinkron.transport.inmemory;
 
+import io.sinkron.Finding;
 import io.sinkron.NodeId;
+import io.sinkron.logging.Log;
+import io.sinkron.runtime.AdapterThreads;
 import io.sinkron.spi.Connection;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.Message;
@@ -17,8 +20,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The in-memory connections between clients and members, as seen by one node. A daemon thread, which starts with the
@@ -38,13 +39,14 @@ final class Connections {
      */
     private static final int LEAST_BYTES = 64;
 
-    private static final Logger LOG = LoggerFactory.getLogger(Connections.class);
+    private static final Log LOG = Log.of(Connections.class);
 
     private final NodeId self;
     private final Connection.Context context;
     private final Links links;
     private final Set<End> ends = new LinkedHashSet<>();
     private final Set<End> withNews = new LinkedHashSet<>();
+    private final AdapterThreads threads = new AdapterThreads();
     private @Nullable Thread deliverer;
     private boolean isClosed;
 
@@ -70,6 +72,11 @@ final class Connections {
         return self;
     }
 
+    /** Returns a finding that stops the node if the delivering thread has died. */
+    List<Finding> findings() {
+        return threads.findings();
+    }
+
     /** Begins to connect to a member. */
     Connection connect(String address) {
         End end = new End(address, null, 0);
@@ -91,6 +98,7 @@ final class Connections {
      */
     synchronized @Nullable Thread close() {
         isClosed = true;
+        threads.close();
         ends.forEach(end -> end.end("node " + self + " has stopped"));
         notifyAll();
         return deliverer;
@@ -101,7 +109,8 @@ final class Connections {
             return false;
         }
         if (deliverer == null) {
-            deliverer = new Thread(this::deliver, "sinkron-inmemory-connections-" + self);
+            deliverer = threads.watched(code -> new Thread(code, "sinkron-inmemory-connections-" + self))
+                    .newThread(this::deliver);
             deliverer.setDaemon(true);
             deliverer.start();
         }

@@ -1,6 +1,9 @@
 package io.sinkron.transport.inmemory;
 
+import io.sinkron.Finding;
 import io.sinkron.NodeId;
+import io.sinkron.logging.Log;
+import io.sinkron.runtime.AdapterThreads;
 import io.sinkron.spi.Connection;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.Message;
@@ -16,8 +19,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One node's end of an {@link InMemoryNetwork}. A daemon thread of its own hands over what arrives, lane by lane in the order of its arrival, so that a
@@ -33,7 +34,7 @@ public final class InMemoryTransport implements Transport {
     /** The most messages of a lane that wait to be flushed, and the most that wait to be received. */
     public static final int CAPACITY = 65_536;
 
-    private static final Logger LOG = LoggerFactory.getLogger(InMemoryTransport.class);
+    private static final Log LOG = Log.of(InMemoryTransport.class);
     private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
     private final InMemoryNetwork network;
@@ -47,6 +48,7 @@ public final class InMemoryTransport implements Transport {
     private volatile boolean closed;
     private volatile String address = "";
     private volatile Connections connections;
+    private final AdapterThreads threads = new AdapterThreads();
     private Thread deliverer;
 
     InMemoryTransport(InMemoryNetwork network, NodeId self) {
@@ -99,7 +101,8 @@ public final class InMemoryTransport implements Transport {
         }
         network.listen(self, this);
         context = newContext;
-        deliverer = new Thread(this::deliver, "sinkron-inmemory-" + self);
+        deliverer = threads.watched(code -> new Thread(code, "sinkron-inmemory-" + self))
+                .newThread(this::deliver);
         deliverer.setDaemon(true);
         deliverer.start();
     }
@@ -134,7 +137,14 @@ public final class InMemoryTransport implements Transport {
     }
 
     @Override
+    public List<Finding> findings() {
+        Connections served = connections;
+        return served == null || served.findings().isEmpty() ? threads.findings() : served.findings();
+    }
+
+    @Override
     public void close() {
+        threads.close();
         Thread running;
         synchronized (this) {
             network.stopListening(self, this);

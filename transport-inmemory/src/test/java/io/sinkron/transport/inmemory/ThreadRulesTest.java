@@ -10,4 +10,9 @@ class ThreadRulesTest {
     void waitsAndInterruptsAreSafe() throws IOException {
         ThreadRules.assertKeptExcept("InMemoryTransport calls Thread.interrupt");
     }
+
+    @Test
+    void noServingThreadWaitsForTheLoggingBackend() throws IOException {
+        ThreadRules.assertLoggingNeverBlocksExcept("SteppedThreads calls Thread.<init>");
+    }
 }

@@ -11,19 +11,30 @@ import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.sinkron.runtime.AdapterThreads;
+import java.util.concurrent.ThreadFactory;
 
 /** The threads that do the I/O and the kinds of channels that fit them: native epoll where it is available, else NIO. */
-record Loops(EventLoopGroup group, Class<? extends ServerChannel> server, Class<? extends Channel> client) {
+record Loops(
+        EventLoopGroup group,
+        Class<? extends ServerChannel> server,
+        Class<? extends Channel> client,
+        AdapterThreads threads) {
     /** Netty 4.2 prefers {@code MultiThreadIoEventLoopGroup}, which 4.1 doesn't have. */
     @SuppressWarnings("deprecation")
-    static Loops open(int threads, String name) {
-        DefaultThreadFactory factory = new DefaultThreadFactory(name, true);
+    static Loops open(int count, String name) {
+        AdapterThreads threads = new AdapterThreads();
+        ThreadFactory factory = threads.watched(new DefaultThreadFactory(name, true));
         return Epoll.isAvailable()
                 ? new Loops(
-                        new EpollEventLoopGroup(threads, factory),
+                        new EpollEventLoopGroup(count, factory),
                         EpollServerSocketChannel.class,
-                        EpollSocketChannel.class)
+                        EpollSocketChannel.class,
+                        threads)
                 : new Loops(
-                        new NioEventLoopGroup(threads, factory), NioServerSocketChannel.class, NioSocketChannel.class);
+                        new NioEventLoopGroup(count, factory),
+                        NioServerSocketChannel.class,
+                        NioSocketChannel.class,
+                        threads);
     }
 }

@@ -8,6 +8,7 @@ import io.netty.resolver.dns.DnsNameResolver;
 import io.netty.resolver.dns.DnsNameResolverBuilder;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.Future;
+import io.sinkron.logging.Log;
 import java.io.File;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -21,8 +22,6 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Resolves host names without the JVM's DNS cache, which keeps an address for 30 s or forever, and a failed lookup for
@@ -31,7 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class Names {
-    private static final Logger LOG = LoggerFactory.getLogger(Names.class);
+    private static final Log LOG = Log.of(Names.class);
     private static final long PATIENCE_MILLIS = 1_000;
     private static final AtomicBoolean HAS_WARNED = new AtomicBoolean();
 

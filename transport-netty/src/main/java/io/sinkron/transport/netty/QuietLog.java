@@ -2,11 +2,10 @@ package io.sinkron.transport.netty;
 
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
+import io.sinkron.logging.Log;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Warnings that others can cause at will: of each subject one every ten seconds, with the number of those left out. Text from outside is
@@ -18,7 +17,7 @@ final class QuietLog {
     static final String WITHOUT_TLS =
             "this node uses TLS, and the other end doesn't; all members and clients need TLS, or none";
 
-    private static final Logger LOG = LoggerFactory.getLogger("io.sinkron.transport.netty");
+    private static final Log LOG = Log.of("io.sinkron.transport.netty");
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final int MAX_QUOTED = 200;
     private static final int MAX_WARNING = 500;

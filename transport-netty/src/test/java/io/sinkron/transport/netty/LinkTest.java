@@ -11,6 +11,7 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.sinkron.NodeId;
+import io.sinkron.runtime.AdapterThreads;
 import io.sinkron.spi.Message.Lane;
 import io.sinkron.spi.Transport;
 import io.sinkron.spi.contract.Note;
@@ -44,7 +45,7 @@ class LinkTest {
         Wiring wiring = new Wiring(
                 new Sockets(
                         Node.options(),
-                        new Loops(group, NioServerSocketChannel.class, ScarceSocket.class),
+                        new Loops(group, NioServerSocketChannel.class, ScarceSocket.class, new AdapterThreads()),
                         new DefaultChannelGroup(GlobalEventExecutor.INSTANCE),
                         UnpooledByteBufAllocator.DEFAULT,
                         Optional.empty(),

@@ -10,4 +10,9 @@ class ThreadRulesTest {
     void waitsAndInterruptsAreSafe() throws IOException {
         ThreadRules.assertKeptExcept("Sockets calls ExecutorService.shutdownNow");
     }
+
+    @Test
+    void noServingThreadWaitsForTheLoggingBackend() throws IOException {
+        ThreadRules.assertLoggingNeverBlocksExcept();
+    }
 }

@@ -2,6 +2,7 @@ package io.sinkron.spring.cache;
 
 import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
+import io.sinkron.logging.Log;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -13,8 +14,6 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the outages of one Spring cache. After a call has failed because of an outage, this instance bypasses the
@@ -27,7 +26,7 @@ final class CacheOutage {
     /** With more missed keys than this, the whole cache is cleared instead. */
     static final int MAX_MISSED_KEYS = 1_000;
 
-    private static final Logger LOG = LoggerFactory.getLogger(CacheOutage.class);
+    private static final Log LOG = Log.of(CacheOutage.class);
     private static final Duration RECOVERY_PAUSE = Duration.ofMillis(200);
     private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
@@ -108,9 +107,11 @@ final class CacheOutage {
         if (!isLogged && System.nanoTime() - nextWarningNanos >= 0) {
             isLogged = true;
             nextWarningNanos = System.nanoTime() + WARNING_INTERVAL.toNanos();
-            LOG.warn(
-                    "Cache '{}' can't reach the cluster, or is overloaded; its methods run without the cache meanwhile",
-                    cache);
+            // Deferred, because the node's threads need this monitor and must not wait for the logging backend.
+            LOG.deferred()
+                    .warn(
+                            "Cache '{}' can't reach the cluster, or is overloaded; its methods run without the cache meanwhile",
+                            cache);
         }
     }
 
@@ -163,7 +164,7 @@ final class CacheOutage {
             isBehind = false;
             if (isLogged) {
                 isLogged = false;
-                LOG.info("Cache '{}' is in use again, and has applied the evictions that it missed", cache);
+                LOG.deferred().info("Cache '{}' is in use again, and has applied the evictions that it missed", cache);
             }
         } else {
             timer.accept(RECOVERY_PAUSE, this::recover);

@@ -1,6 +1,7 @@
 package io.sinkron.spring.cache;
 
 import io.sinkron.Codec;
+import io.sinkron.logging.Log;
 import java.lang.reflect.Executable;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -11,7 +12,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 import org.springframework.util.Assert;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -85,7 +85,7 @@ public final class JacksonCodec<T> implements Codec<T> {
             check(decoders.call(), Collections.newSetFromMap(new IdentityHashMap<>()), new PureCode());
             return true;
         } catch (Exception | StackOverflowError | LinkageError impure) {
-            LoggerFactory.getLogger(JacksonCodec.class).debug("Each hit decodes its value: {}", impure.toString());
+            Log.of(JacksonCodec.class).debug("Each hit decodes its value: {}", impure.toString());
             return false;
         }
     }

@@ -1,6 +1,7 @@
 package io.sinkron.spring.cache;
 
 import io.sinkron.Sinkron;
+import io.sinkron.logging.Log;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -10,8 +11,6 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -35,7 +34,7 @@ import org.springframework.context.ConfigurableApplicationContext;
  */
 @NullMarked
 public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor {
-    private static final Logger LOG = LoggerFactory.getLogger(ProviderChoice.class);
+    private static final Log LOG = Log.of(ProviderChoice.class);
     private static final String MANAGER = "cacheManager";
     private static final String REDIS = "spring.data.redis.";
 

@@ -3,6 +3,7 @@ package io.sinkron.spring.cache;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.sinkron.Bytes;
+import io.sinkron.logging.Log;
 import io.sinkron.spring.cache.CacheStore.Prepared;
 import io.sinkron.spring.cache.EvictionLog.OwnClear;
 import io.sinkron.spring.reactive.ReactiveTransaction;
@@ -18,8 +19,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.cache.Cache;
 
 /**
@@ -40,7 +39,7 @@ import org.springframework.cache.Cache;
  */
 @NullMarked
 final class ReactiveWrites implements ReactiveTransaction.Participant {
-    private static final Logger LOG = LoggerFactory.getLogger(ReactiveWrites.class);
+    private static final Log LOG = Log.of(ReactiveWrites.class);
 
     private final CacheStore store;
     private final int maxKeys;

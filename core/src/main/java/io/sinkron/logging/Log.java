@@ -1,0 +1,108 @@
+package io.sinkron.logging;
+
+import java.util.Arrays;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+import org.slf4j.spi.LocationAwareLogger;
+
+/**
+ * An SLF4J logger that never stalls a node. On one of the {@link ServingThreads}, it passes each line to the
+ * {@link LogWriter}. On any other thread, such as that of a caller or a handler, it writes the line at once, so that
+ * the line has that thread's name and diagnostic context.
+ *
+ * <p>The methods take SLF4J's formats, and a {@link Throwable} as the last argument. They never throw: a line that
+ * fails, for example because the heap is full, is counted as dropped. Thread-safe.
+ */
+@NullMarked
+public final class Log {
+    private final Logger logger;
+    private final boolean isAlwaysDeferred;
+
+    private Log(Logger logger, boolean isAlwaysDeferred) {
+        this.logger = logger;
+        this.isAlwaysDeferred = isAlwaysDeferred;
+    }
+
+    /** Returns the log that is named after a class. */
+    public static Log of(Class<?> type) {
+        return of(type.getName());
+    }
+
+    /** Returns the log with this name. */
+    public static Log of(String name) {
+        return new Log(LoggerFactory.getLogger(name), false);
+    }
+
+    /** Returns a log of the same name that passes its lines to the {@link LogWriter} on every thread. */
+    public Log deferred() {
+        return new Log(logger, true);
+    }
+
+    /** Logs a line at the level DEBUG. */
+    public void debug(String format, @Nullable Object... arguments) {
+        if (logger.isDebugEnabled()) {
+            log(Level.DEBUG, format, arguments);
+        }
+    }
+
+    /** Logs a line at the level INFO. */
+    public void info(String format, @Nullable Object... arguments) {
+        if (logger.isInfoEnabled()) {
+            log(Level.INFO, format, arguments);
+        }
+    }
+
+    /** Logs a line at the level WARN. */
+    public void warn(String format, @Nullable Object... arguments) {
+        if (logger.isWarnEnabled()) {
+            log(Level.WARN, format, arguments);
+        }
+    }
+
+    /** Logs a line at the level ERROR. */
+    public void error(String format, @Nullable Object... arguments) {
+        if (logger.isErrorEnabled()) {
+            log(Level.ERROR, format, arguments);
+        }
+    }
+
+    private void log(Level level, String format, @Nullable Object[] arguments) {
+        try {
+            if (isAlwaysDeferred || ServingThreads.isCurrent()) {
+                // A waiting line must show the present state of its arguments, and must not keep a message's body.
+                Object[] texts = Arrays.stream(arguments).map(Log::snapshot).toArray();
+                LogWriter.submit(() -> write(level, format, texts), level == Level.ERROR);
+            } else {
+                write(level, format, arguments);
+            }
+        } catch (Throwable failed) {
+            LogWriter.countDropped();
+        }
+    }
+
+    private static @Nullable Object snapshot(@Nullable Object argument) {
+        return argument == null || argument instanceof Throwable ? argument : argument.toString();
+    }
+
+    private void write(Level level, String format, @Nullable Object[] arguments) {
+        int last = arguments.length - 1;
+        // The providers in SLF4J 1.7's own package ignore the arguments of a call that names its location.
+        if (logger instanceof LocationAwareLogger aware
+                && !aware.getClass().getName().startsWith("org.slf4j.impl.")) {
+            // Lets the backend report our caller as the source of the line, instead of this class.
+            Throwable cause = last >= 0 && arguments[last] instanceof Throwable thrown ? thrown : null;
+            Object[] rest = Arrays.copyOf(arguments, cause == null ? last + 1 : last);
+            aware.log(null, Log.class.getName(), level.toInt(), format, rest, cause);
+            return;
+        }
+        switch (level) {
+            case ERROR -> logger.error(format, arguments);
+            case WARN -> logger.warn(format, arguments);
+            case INFO -> logger.info(format, arguments);
+            default -> logger.debug(format, arguments);
+        }
+    }
+}

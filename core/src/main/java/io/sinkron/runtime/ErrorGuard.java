@@ -1,0 +1,79 @@
+package io.sinkron.runtime;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Notices when an {@link Error} breaks off the library's own code on a thread or timer of one node. Such code can't be
+ * resumed: a consumer or a session would silently lack its next step. So the node stops, which the application can see.
+ * The code that calls a handler, loader or job catches their errors before they get here.
+ *
+ * <p>The usual error is a full heap, so nothing on the way from an error to the stop allocates memory. Thread-safe.
+ */
+@NullMarked
+final class ErrorGuard {
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final int MOST_PAUSES = 240;
+    private static final int ROOM_BYTES = 2 << 20;
+
+    /** Written only so that the compiler keeps the allocation in {@link #awaitRoom}. */
+    @SuppressWarnings("UnusedVariable")
+    private static volatile Object room = "";
+
+    static {
+        // The JVM allocates when it first resolves a class or a string constant, so each path runs once in advance.
+        new ErrorGuard().check(new RuntimeException(new OutOfMemoryError("")));
+        LockSupport.parkNanos(0);
+    }
+
+    private volatile Consumer<Throwable> stop = error -> {};
+
+    /** Sets the step that stops the node. It must not allocate. */
+    void onError(Consumer<Throwable> step) {
+        stop = step;
+    }
+
+    /** Wraps code so that its failure is checked, and then thrown on. */
+    Runnable guarded(Runnable code) {
+        return () -> {
+            try {
+                code.run();
+            } catch (Throwable failure) {
+                check(failure);
+                throw failure;
+            }
+        };
+    }
+
+    /** Stops the node if a failure is an error, or wraps one as a failed future does. The thread limit is survivable. */
+    void check(Throwable failure) {
+        Throwable cause = failure instanceof Error ? failure : failure.getCause();
+        if (cause instanceof Error && (isOutOfMemory(cause) || !(cause instanceof OutOfMemoryError))) {
+            stop.accept(cause);
+        }
+    }
+
+    /** Returns whether memory has run out. The JVM throws the same type of error if it can't start a thread. */
+    static boolean isOutOfMemory(Throwable failure) {
+        if (!(failure instanceof OutOfMemoryError)) {
+            return false;
+        }
+        String message = failure.getMessage();
+        return message == null || !message.contains("thread");
+    }
+
+    /** Waits up to a minute until the heap has room for the work of stopping a node. */
+    static void awaitRoom() {
+        for (int i = 0; i < MOST_PAUSES; i++) {
+            try {
+                room = new byte[ROOM_BYTES];
+                room = "";
+                return;
+            } catch (OutOfMemoryError stillFull) {
+                LockSupport.parkNanos(PAUSE_NANOS);
+            }
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.sinkron;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import ch.qos.logback.classic.Level;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockRequest;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** An appender is the application's code, so a node works while it blocks. */
+@Timeout(60)
+class BlockedLoggingTest {
+    @ParameterizedTest
+    @ValueSource(strings = {"forced release", "time limit", "halt"})
+    void aHolderLearnsOfItsLossAndTheLineFollowsLater(String cause) throws Exception {
+        try (Sinkron node = Sinkron.inMemory();
+                TestLog log = new TestLog("io.sinkron", Level.INFO)) {
+            log.block();
+            LockRequest request = LockRequest.exclusive("orders").maxWait(Duration.ofSeconds(20));
+            LockHandle lock =
+                    node.locks().lock(cause.equals("time limit") ? request.holdAtMost(Duration.ofMillis(50)) : request);
+            CompletableFuture<Void> lost = new CompletableFuture<>();
+            lock.onLost(() -> lost.complete(null));
+            if (cause.equals("forced release")) {
+                node.locks().administration().forceRelease("orders");
+            } else if (cause.equals("halt")) {
+                node.halt();
+            }
+
+            lost.get(20, SECONDS);
+            assertFalse(lock.isValid());
+            if (!cause.equals("halt")) {
+                node.locks().lock("other", Duration.ofSeconds(20)).close();
+            }
+            // The holder is told first, so the line may not even have been queued yet.
+            while (log.events("has lost").isEmpty()) {
+                Thread.sleep(10);
+            }
+            assertEquals(1, log.events("lock 'orders' with token").size());
+        }
+    }
+}
