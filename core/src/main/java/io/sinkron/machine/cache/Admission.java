@@ -145,6 +145,7 @@ final class Admission {
     boolean delays(PendingCall call) {
         release(call);
         CacheRequest request = call.request;
+        // planted: cache-18
         boolean isOrdered = request instanceof CacheRequest.Put
                 || request instanceof CacheRequest.Delete
                 || request instanceof CacheRequest.Update;

@@ -86,6 +86,7 @@ final class OutdatedValues {
 
     private void decide(MemoryUse.Describe use, Bytes descriptor) {
         boolean isKept = Retention.of(descriptor).keepsLoaded();
+        // planted: cache-17
         home.accept(
                 use.read(),
                 withExpiry(use.value(), isKept ? use.value().expiresAtMillis() : WriteRules.DISCARDED_MILLIS));

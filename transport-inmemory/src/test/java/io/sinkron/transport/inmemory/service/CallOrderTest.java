@@ -4,17 +4,20 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.Effort;
+import io.sinkron.StateFullException;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
+import io.sinkron.runtime.Failures;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import io.sinkron.transport.inmemory.sim.world.LinkQuality;
@@ -22,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -170,6 +174,46 @@ class CallOrderTest {
         open.forEach(cluster::await);
         assertEquals(Optional.of("last"), cluster.call(OTHER, () -> cache(OTHER).get("k")));
         assertTrue(ended.indexOf("put") - ended.indexOf("k") < 40, ended::toString);
+    }
+
+    /** Each key gets only a few writes, so many keys end with a removal, whose overtaking no later put can hide. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    @Tag("slow")
+    void theLastWriteOfEachKeyWinsWhileLoadedValuesWaitForRoom(long seed) {
+        start(seed);
+        cluster.run(caller, () -> cache(caller).put("first", ""));
+        cluster.pass(ofSeconds(2));
+        cluster.machines().forEach(each -> each.disk().slowSyncs(ofMillis(20).toNanos()));
+        Map<String, Set<Optional<String>>> allowed = new TreeMap<>();
+        List<CompletableFuture<?>> open = new ArrayList<>();
+        for (int round = 0; round < 4; round++) {
+            cluster.run(caller, () -> {
+                for (int i = 0; i < 50; i++) {
+                    String key = "k" + allowed.size();
+                    String loaded = "v".repeat(10_000);
+                    // The cluster may refuse a loaded value for lack of room, or evict it.
+                    open.add(cache(caller)
+                            .putAsync(key, loaded, PutOptions.DEFAULT.asLoaded(), PATIENT)
+                            .exceptionally(failure -> {
+                                assertInstanceOf(StateFullException.class, Failures.cause(failure));
+                                return 0L;
+                            }));
+                    allowed.put(key, Set.of(Optional.of(loaded), Optional.empty()));
+                    for (int left = random.nextInt(3); left > 0; left--) {
+                        Optional<String> value = random.nextBoolean() ? Optional.empty() : Optional.of("v" + left);
+                        open.add(write(key, value));
+                        allowed.put(key, Set.of(value));
+                    }
+                }
+            });
+            cluster.pass(ofMillis(random.nextInt(10)));
+        }
+        open.forEach(cluster::await);
+        cluster.run(
+                OTHER,
+                () -> allowed.forEach((key, values) ->
+                        assertTrue(values.contains(cache(OTHER).get(key)), key + " doesn't have its last write")));
     }
 
     /** The member that stops is that of the client. */

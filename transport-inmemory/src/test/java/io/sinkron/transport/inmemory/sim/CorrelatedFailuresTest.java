@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Several members fail together under {@link MirroredRows}. The seed chooses the failure, its victims, the store, the
- * size of the cluster, and whether the feature level is raised just before. No loaded value may be outdated, and no put
- * may be lost without the finding.
+ * size of the cluster, whether the values have a time to live, and whether the feature level is raised just before. No
+ * loaded value may be outdated, and no put may be lost without the finding.
  */
 class CorrelatedFailuresTest {
     private enum Failure {
@@ -82,7 +82,7 @@ class CorrelatedFailuresTest {
         }
 
         void check() {
-            MirroredRows rows = new MirroredRows(nodes, random);
+            MirroredRows rows = new MirroredRows(nodes, random, random.nextBoolean());
             int client = nodes.addClient();
             rows.readAll(client);
             rows.start(client);

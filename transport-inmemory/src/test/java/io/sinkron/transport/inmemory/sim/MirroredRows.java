@@ -1,5 +1,6 @@
 package io.sinkron.transport.inmemory.sim;
 
+import static java.time.Duration.ofDays;
 import static java.time.Duration.ofMillis;
 
 import io.sinkron.Codec;
@@ -25,20 +26,23 @@ final class MirroredRows {
 
     private final SimulatedNodes nodes;
     private final Random random;
+    private final boolean expires;
     private final long[] database = new long[ROWS];
     private final long[] removed = new long[ROWS];
     private final long[] put = new long[ROWS];
     private final Set<Integer> changing = new HashSet<>();
     private boolean isOver;
 
-    MirroredRows(SimulatedNodes nodes, Random random) {
+    /** Creates the rows. If they expire, they do so long after the run, so expiry never hides an outdated one. */
+    MirroredRows(SimulatedNodes nodes, Random random, boolean expires) {
+        this.expires = expires;
         this.nodes = nodes;
         this.random = random;
     }
 
     private CoherentCache<Long, Long> cache(int node, String name) {
-        return nodes.node(node)
-                .cache(CacheConfig.builder(name, Codec.longs(), Codec.longs()).build());
+        CacheConfig.Builder<Long, Long> config = CacheConfig.builder(name, Codec.longs(), Codec.longs());
+        return nodes.node(node).cache((expires ? config.timeToLive(ofDays(20)) : config).build());
     }
 
     /** Reads and changes rows at a node, until {@link #stop} or the end of its process. */

@@ -1,5 +1,6 @@
 package io.sinkron.transport.inmemory.sim;
 
+import static java.time.Duration.ofDays;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -24,6 +25,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Which cache values stay after members have failed, and which are discarded. */
@@ -113,6 +115,32 @@ class OutdatedValuesTest {
         }
         assertEquals(1, present(2, "loaded"));
         assertFalse(warns(), "a restarted member has reported the past");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"REPLICATED, false", "REPLICATED, true", "EXTERNAL, false", "EXTERNAL, true"})
+    void aTimeToLiveKeepsNoValueFromBeingDiscarded(Memory memory, boolean isClient) {
+        start(3, memory);
+        int node = isClient ? nodes.addClient() : 0;
+        forKeys(node, key -> {
+            expiring(node, "loaded", false).get(key, absent -> "old");
+            expiring(node, "kept", true).get(key, absent -> "old");
+        });
+        nodes.pass(ofMillis(1_500));
+        killAllAndStart();
+        forKeys(node, key -> {
+            assertEquals("new", expiring(node, "loaded", false).get(key, absent -> "new"));
+            assertEquals("old", expiring(node, "kept", true).get(key, absent -> "new"));
+            assertTrue(expiring(node, "kept", true).getEntry(key).orElseThrow().expiresAtMillis() > 0);
+        });
+    }
+
+    private CoherentCache<String, String> expiring(int node, String name, boolean isKept) {
+        return nodes.node(node)
+                .cache(CacheConfig.builder(name)
+                        .timeToLive(ofDays(20))
+                        .keepLoaded(isKept)
+                        .build());
     }
 
     @ParameterizedTest
