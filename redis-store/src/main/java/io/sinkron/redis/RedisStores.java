@@ -1,5 +1,6 @@
 package io.sinkron.redis;
 
+import io.netty.util.concurrent.FastThreadLocal;
 import io.sinkron.logging.Log;
 import io.sinkron.spi.MemoryStore;
 import io.sinkron.spi.QueueStore;
@@ -149,7 +150,23 @@ public final class RedisStores implements AutoCloseable {
         return connect(uri, options, parts, Optional.empty());
     }
 
+    /**
+     * Netty stores a thread-local on every thread that uses it. On a container's thread, that would keep the class loader
+     * of an undeployed application. So this method removes it again, unless the thread has used Netty before.
+     */
     private static RedisStores connect(String uri, RedisOptions given, Parts parts, Optional<Path> directory)
+            throws IOException {
+        boolean hasUsedNetty = FastThreadLocal.size() > 0;
+        try {
+            return open(uri, given, parts, directory);
+        } finally {
+            if (!hasUsedNetty) {
+                FastThreadLocal.removeAll();
+            }
+        }
+    }
+
+    private static RedisStores open(String uri, RedisOptions given, Parts parts, Optional<Path> directory)
             throws IOException {
         RedisOptions options =
                 given.withAcknowledge(Acknowledge.in(uri, given.acknowledge()), given.acknowledgeTimeout());
