@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Main memory sees a write up to a second late, so it can't enforce a limit itself. Instead, {@link MemoryTrimmer}
  * regularly measures the free space in a <em>survey</em>, and each member may use an equal <em>share</em> of that
- * space. A member counts its writes in <em>accounts</em>: one for all values that loaders have produced, and one for
- * each <em>bounded</em> cache, which is a cache with a size limit. A value is <em>unsaved</em> until main memory has
- * acknowledged it, and <em>unsent</em> until this class has requested its write-back.
+ * space. A member counts its writes in <em>accounts</em>: one for the evictable values that loaders have produced, and
+ * one for each <em>bounded</em> cache, which is a cache with a size limit. A value is <em>unsaved</em> until main
+ * memory has acknowledged it, and <em>unsent</em> until this class has requested its write-back.
  *
  * <p>When the unsent values exceed a quarter of a share, they are written back at once. When a share is used up, writes
  * wait until a survey finds room. After {@link #STALL_NANOS} without progress they proceed anyway: a bounded cache then
@@ -243,7 +243,7 @@ final class Admission {
     }
 
     /**
-     * Estimates the bytes that a write needs. A client's put arrives as an update whose {@code maxValueBytes} is the
+     * Estimates the bytes that a write needs. A client's put may arrive as an update whose {@code maxValueBytes} is the
      * exact size of the value.
      */
     private long bytes(Account account, PendingCall call) {
@@ -270,8 +270,8 @@ final class Admission {
     }
 
     /**
-     * Checks whether a loaded value, or the claim that precedes a load, must be refused for lack of room. Returns the
-     * size limit of main memory to report in the refusal, or 0 if the write is allowed.
+     * Checks whether a loaded value, or the {@linkplain ClaimRules claim} that precedes a load, must be refused for
+     * lack of room. Returns the size limit of main memory to report in the refusal, or 0 if the write is allowed.
      */
     long refusal(CacheRequest request, MemoryValue current, MemoryValue written) {
         boolean isLoaded = !written.deleted() && CacheKeys.isLoaded(request.key(), written.value());

@@ -17,9 +17,9 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class AnswerOrder {
     /**
-     * With a backlog of up to this many lines, every unanswered message is resent, which is cheap and repairs a loss
-     * soonest. The number must be below the number of calls that an overloaded node keeps in flight, or resending their
-     * messages would sustain the overload.
+     * With a backlog of up to this many lines, and at most {@link #FEW_BYTES}, every unanswered message is resent,
+     * which is cheap and repairs a loss soonest. The number is small, because resending the messages of many calls
+     * would sustain an overload.
      */
     private static final int FEW_LINES = 8;
 
@@ -35,7 +35,7 @@ final class AnswerOrder {
     /** How long a peer may be silent before a costly backlog is resent, unless the peer has just lost a message. */
     private static final long COSTLY_SILENCE_NANOS = 800_000_000L;
 
-    /** Messages that leave within this time may be answered in any order. */
+    /** Messages that are sent within this time of each other may be answered in any order. */
     private static final long REORDER_NANOS = 50_000_000L;
 
     private final Map<NodeId, Peer> peers = new HashMap<>();

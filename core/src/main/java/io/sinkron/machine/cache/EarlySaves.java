@@ -10,14 +10,17 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Chooses the writes that are saved to main memory at once, instead of after the usual delay. If an unsaved write is
- * lost with its members, the value that it replaced reappears, unless {@link OutdatedValues} can discard that value.
- * Saving early shortens the time at risk from {@link CacheOptions#flushAgeNanos}, which is called a <em>period</em>
- * here, to the latency of main memory. Frequently written keys and busy members keep the usual delay, so that their
- * writes are still combined. Not thread-safe.
+ * lost because the members that hold it fail, the value that it replaced reappears, unless {@link OutdatedValues} can
+ * discard that value. Saving early shortens the time at risk from {@link CacheOptions#flushAgeNanos}, which is called a
+ * <em>period</em> here, to the latency of main memory. Frequently written keys and busy members keep the usual delay,
+ * so that their writes are still combined. Not thread-safe.
  */
 @NullMarked
 final class EarlySaves {
-    /** After more replacing writes than this in one period, early saves stop until a whole period has had no more. */
+    /**
+     * If a period has more writes that replace a stored value than this, early saves stop until a whole period has
+     * stayed within this limit.
+     */
     static final int MAX_PER_PERIOD = 100;
 
     static final int MAX_PER_KEY = 2;
@@ -37,7 +40,9 @@ final class EarlySaves {
         this.lines = lines;
     }
 
-    /** Counts a write that replaces a stored value, and returns whether to save it at once. */
+    /**
+     * Returns whether to save a write at once. Also counts the write, if losing it would bring the stored value back.
+     */
     boolean admits(Bytes key, MemoryValue stored, MemoryValue written) {
         if (context.level < FeatureLevel.V7 || !wouldReturn(key, stored)) {
             return false;

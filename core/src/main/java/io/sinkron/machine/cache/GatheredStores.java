@@ -46,8 +46,8 @@ final class GatheredStores {
      */
     private final Map<Bytes, Store> waiting = new LinkedHashMap<>();
     /**
-     * The keys that were passed to {@link #hurry} recently, and aren't batched. The set is cleared after
-     * {@link CacheOptions#flushAgeNanos}.
+     * The keys for which {@link #hurry} has recently flushed a batch. Their values aren't batched. The set is cleared
+     * after {@link CacheOptions#flushAgeNanos}.
      */
     private final Set<Bytes> hurried = new HashSet<>();
 

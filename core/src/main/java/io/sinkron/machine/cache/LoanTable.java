@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Maps each line (cached key) that one client has borrowed to the low 32 bits of the loan's number. It is a hash table
- * with linear probing, because the entries and boxed numbers of a {@code HashMap} would take six times the heap. Not
- * thread-safe.
+ * with linear probing, because the entries and boxed numbers of a {@code HashMap} would take several times as much
+ * heap. Not thread-safe.
  *
  * @param <L> the type of the lines
  */

@@ -20,12 +20,11 @@ import org.jspecify.annotations.NullMarked;
  *   <li>The <em>target</em> is at most 3/8, and leaves 3/16 of the store free. Above it, the cache with the most loaded
  *       bytes loses its oldest loaded values.
  *   <li>The <em>limit</em> is at most 15/32, and leaves 1/16 free. Above it, no further loaded value is stored.
- *       Tombstones that are no longer needed ({@link MemoryUsage#dead}) also count towards it. It is below one half, to
- *       leave a margin for values that other members have not saved yet.
+ *       Tombstones that are no longer needed ({@link MemoryUsage#dead}) also count towards it.
  * </ul>
  *
- * <p>A <em>bounded</em> cache has a size limit of its own, above which it loses its oldest entries. Each eviction goes
- * a little below its threshold, so that one round removes many entries.
+ * <p>A <em>bounded</em> cache has a size limit of its own, above which it loses its oldest entries. Eviction continues
+ * until the size is a little below the threshold, so that one round removes many entries.
  */
 @NullMarked
 final class MemoryRoom {

@@ -60,8 +60,8 @@ public final class MemoryTrimmer {
     private static final long MILLISECOND = 1_000_000;
 
     /**
-     * The minimum time between two surveys while main memory is changing. An external store doesn't report its changes,
-     * and is polled at one of the longer intervals below.
+     * The base interval between surveys while main memory is changing; see {@link #busyNanos}. An external store
+     * doesn't report its changes, and is polled at one of the longer intervals below.
      */
     private static final long BUSY_NANOS = 5 * MILLISECOND;
 
@@ -103,7 +103,10 @@ public final class MemoryTrimmer {
      */
     private static final long UPGRADE_NANOS = 10_000 * MILLISECOND;
 
-    /** The most bytes that one round evicts. They are limited because the evicted values pass through this member. */
+    /**
+     * A round takes no further candidates once they add up to this many bytes. The amount is limited because the
+     * evicted values pass through this member.
+     */
     private static final long MAX_ROUND_BYTES = 8 << 20;
 
     /** After this many entries in a row were spared, a round evicts its candidates even if they are in use. */
@@ -195,7 +198,10 @@ public final class MemoryTrimmer {
         dueAt(surveyedNanos + busyNanos());
     }
 
-    /** Returns the minimum time between surveys. It grows with the number of caches, as the cost of a survey does. */
+    /**
+     * Returns the interval between surveys while main memory is changing. It grows with the number of caches, as the
+     * cost of a survey does.
+     */
     private long busyNanos() {
         return BUSY_NANOS + caches.size() * MILLISECOND / 10;
     }

@@ -49,8 +49,8 @@ final class OutdatedValues {
         }
         MemoryValue old = fetched.value();
         if (WriteRules.isClaim(old)) {
-            // End this claim on a load. A lost removal may already have ended it, and the load would then cache
-            // outdated data under a new version.
+            // End this claim, which marks a load in progress (see ClaimRules). A lost removal may already have ended
+            // it, and the load would then cache outdated data under a new version.
             home.accept(read, withExpiry(old, 0));
         } else if (old.deleted() || !CacheKeys.isLoaded(read.key(), old.value())) {
             home.accept(read, answer);

@@ -21,7 +21,7 @@ final class OversizedValues {
 
     private final LineTable lines;
 
-    /** The last descriptor whose bound was parsed. It is cached because parsing costs more than the rest of a write. */
+    /** The last descriptor whose bound was parsed. It is kept so that it needn't be parsed again for each write. */
     private Bytes descriptor = Bytes.EMPTY;
 
     private long boundBytes = Long.MAX_VALUE;
@@ -33,7 +33,7 @@ final class OversizedValues {
     /**
      * Returns the outcome of a write, with the tombstone of an eviction in place of a value that is too large.
      *
-     * @param guard the key of the cache's descriptor; null if the write has no guard
+     * @param guard the key of the cache's descriptor; null if the write is not a {@link CacheRequest.Guarded}
      */
     Outcome evicted(Bytes key, @Nullable Bytes guard, Outcome outcome) {
         MemoryValue written = outcome.written();

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>At most one <em>gap</em> (only an at sign), which has the highest version of a displaced mark.
  * </ul>
  *
- * <p>A hash has 48 bits, so even when all lists are full, only about one new key in ten billion is mistaken for a
+ * <p>A hash has 48 bits, so even when all lists are full, fewer than one new key in ten billion is mistaken for a
  * displaced one. Pure functions.
  */
 @NullMarked
@@ -59,18 +59,21 @@ public final class RecentWrites {
 
     private RecentWrites() {}
 
-    /** Returns how many lists of hashes fit into one log command together with a value of this size. */
+    /**
+     * Returns how many lists of hashes a value may have. They are limited to about half of the maximum size of a value,
+     * so that they fit into one log command together with the value.
+     */
     static int maxLists(int maxValueBytes) {
         return Math.max(1, Math.min(MAX_LISTS, maxValueBytes / 2 / LIST_CHARACTERS));
     }
 
-    /** Returns the refusal of a write for whose key {@link #with} has no room. */
+    /** Returns the refusal of a write whose idempotency key can't be recorded, because {@link #with} found no room. */
     static Refusal tooMany(int maxLists) {
         return new Refusal.Overloaded(
                 "idempotency keys of one cache key in five minutes", (long) maxLists * HASHES_PER_LIST + MAX_RECENT);
     }
 
-    /** Returns the records that are younger than this cluster time. */
+    /** Returns the records that were made after this cluster time. */
     static List<RecentWrite> after(List<RecentWrite> recent, long millis) {
         for (RecentWrite write : recent) {
             if (write.atMillis() <= millis) {

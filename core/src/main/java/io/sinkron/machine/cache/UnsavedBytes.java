@@ -27,9 +27,10 @@ import org.jspecify.annotations.Nullable;
  *       replicated state, because a write-back is never refused.
  * </ul>
  *
- * <p>Small amounts may bypass these limits, so that a bulk import doesn't delay other writes. For this purpose, a
- * further quarter is divided among <em>accounts</em>: one for the small values of each cache, and one for its large
- * values. Writes wait in the queue of their line, so the writes of one key keep their order. Not thread-safe.
+ * <p>Small amounts may bypass these limits, so that a bulk import doesn't delay other writes. For this purpose, an
+ * allowance of a quarter of the soft limit or of the share, whichever is smaller, is divided among <em>accounts</em>:
+ * one for the small values of each cache, and one for its large values. Writes wait in the queue of their line, so the
+ * writes of one key keep their order. Not thread-safe.
  */
 @NullMarked
 final class UnsavedBytes {
@@ -131,7 +132,7 @@ final class UnsavedBytes {
     }
 
     /**
-     * Estimates the size of the value that a call will write. A client's put arrives as an update whose
+     * Estimates the size of the value that a call will write. A client's put may arrive as an update whose
      * {@code maxValueBytes} is the exact size. With an external store, any other update counts as 0, because it may
      * turn out to be a removal, which must not wait when that store is full.
      */
@@ -192,7 +193,8 @@ final class UnsavedBytes {
             admit(line, charge);
             charge.reserved = 0;
         } else if (charge.timer != null && !line.isComputing()) {
-            // Drop the reservation of a waiting line, or the line could wait for room that it occupies itself.
+            // Free the bytes that are reserved for a waiting line, or the line could wait for room that it occupies
+            // itself.
             charge.reserved = 0;
         }
         long bytes = Math.max(
