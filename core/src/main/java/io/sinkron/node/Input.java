@@ -49,7 +49,10 @@ public sealed interface Input
      */
     record Shutdown(long call, long patienceNanos) implements Input {}
 
-    /** Turns on or off the {@link NodeEffect.Publish} for each change of a lock. Other events are always published. */
+    /**
+     * At a member, turns on or off the {@link NodeEffect.Publish} for each change of a lock. At a client, starts or
+     * ends the subscription to all events that its member forwards.
+     */
     record PublishLocks(boolean isWanted) implements Input {}
 
     /** A message from a peer. It is dropped if the node knows of a later incarnation of that peer. */

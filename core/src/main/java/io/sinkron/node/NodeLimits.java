@@ -17,13 +17,13 @@ import org.jspecify.annotations.NullMarked;
  *     a healthy round trip
  * @param batchCommands the maximum number of commands in one message to the leader. Default 1 024
  * @param maxCommandBytes the maximum size of a command, at most 16 MiB, which is the limit of a log entry. Default 8
- *     MiB, enough for a batch of eight bodies of the largest size that the HTTP API accepts
+ *     MiB
  * @param snapshotAfterBytes how much the log must grow before a snapshot is taken. If the last snapshot was larger than
  *     this, the log must grow by that snapshot's size. Default 64 MiB
  * @param maxLogBytes the maximum size of the log after the last snapshot, which matters when snapshots can't keep up
  *     with writes. At this size, a leader refuses proposals and a follower accepts no entries until the next snapshot
- *     is done. Default 512 MiB; must exceed {@code snapshotAfterBytes} and the uncommitted entries together. If the
- *     last snapshot is larger than 256 MiB, the log may be twice as large as the snapshot
+ *     is done. Default 512 MiB; must exceed {@code snapshotAfterBytes} and the uncommitted entries together. The limit
+ *     rises if the last snapshot was larger than {@code snapshotAfterBytes}, and is at least twice that snapshot's size
  * @param stateBudgetBytes how much of this node's heap the replicated state may use. The cluster applies the smallest
  *     budget of all members. Unbounded by default, because {@code Sinkron} itself sets it to a fraction of the heap
  */

@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The answers to a {@link StoreRequest} that are specific to stores. All other answers reuse the types that commands in
- * the log are answered with. Immutable.
+ * Answers that only a {@link StoreRequest} can get. Each kind of request names the type of its usual answer, which may
+ * be declared elsewhere. Immutable.
  */
 @NullMarked
 public sealed interface StoreAnswer extends Answer {

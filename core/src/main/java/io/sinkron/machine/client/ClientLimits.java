@@ -8,10 +8,13 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class ClientLimits {
-    /** The most open requests of a client, not counting queue receives. The same limit applies to its open commands. */
+    /**
+     * The limit on a client's open requests, not counting queue receives. Keepalives, {@link #LOCK_READS} and
+     * {@link #SETTLEMENTS} may exceed it. The same number separately limits the client's open commands.
+     */
     public static final int OPEN_CALLS = 8_192;
 
-    /** The most subscriptions of a client. */
+    /** The most queue subscriptions of a client. */
     public static final int SUBSCRIPTIONS = 8_192;
 
     /** The most open receives of a client: one for each subscription, and some that the application makes itself. */
@@ -31,7 +34,10 @@ public final class ClientLimits {
 
     public static final int SETTLEMENT_BYTES = 4 << 20;
 
-    /** Once a client's open requests at its member have this many bytes, further requests wait at the client. */
+    /**
+     * Once a client's open requests at its member have this many bytes, further requests wait at the client.
+     * Keepalives, reads of a single lock, and a limited amount of settlements are still sent.
+     */
     public static final int OPEN_BYTES = 16 << 20;
 
     /** The most open {@linkplain ClientRequest#isListing listings} of a client; further ones wait at the client. */
@@ -49,16 +55,18 @@ public final class ClientLimits {
     /** The largest difference between the sequence numbers of a client's oldest open command and a new one. */
     public static final int WINDOW = 32_768;
 
-    /** The longest timeout that a member accepts for a request. It is longer than that of any call. */
+    /** The longest timeout that a member accepts for a request. A client shortens longer timeouts to this. */
     public static final long MAX_REQUEST_MILLIS = 3_600_000;
 
-    /** The longest time for which a client stays silent before it pings its member. */
+    /** The interval at which a client pings its member. It pings sooner if a message goes unanswered. */
     public static final long PING_NANOS = 2_000_000_000L;
 
-    /** How long a client that switches to another member waits for its open requests at the old one. */
+    /**
+     * The longest time for which a client that switches to another member waits for its open requests at the old one.
+     */
     public static final long DRAIN_NANOS = 1_000_000_000L;
 
-    /** The longest time that a member takes to answer a {@link ClientMessage.Hello}. */
+    /** How long a member may take to catch up with the log before it answers a {@link ClientMessage.Hello}. */
     public static final long GREETING_NANOS = 2_000_000_000L;
 
     private ClientLimits() {}

@@ -18,7 +18,7 @@ import org.jspecify.annotations.NullMarked;
 /**
  * A message between a client and its member, other than those of the cache. A connection loses no messages while it
  * lasts, so none is resent or acknowledged to guard against loss. Messages keep their order within each
- * {@code ClientStream}. Immutable.
+ * {@code ClientStream}. A <em>version</em> is a {@link io.sinkron.common.ClientVersion}. Immutable.
  */
 @NullMarked
 public sealed interface ClientMessage extends Message {
@@ -31,8 +31,8 @@ public sealed interface ClientMessage extends Message {
     record Ping(long sentNanos) implements ClientMessage {}
 
     /**
-     * A command whose origin is the client. Answered with {@link Applied}, {@link Waiting} or {@link WaitEnded}. The
-     * client repeats it until then, at any member.
+     * Asks the member to propose a command of this client to the replicated log. Answered with {@link Applied},
+     * {@link Waiting} or {@link WaitEnded}. The client repeats it until then, at any member.
      *
      * @param answeredBelow as in {@link io.sinkron.common.Command}
      * @param untilMillis as in {@link io.sinkron.common.Command}

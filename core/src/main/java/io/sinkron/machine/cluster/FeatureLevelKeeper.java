@@ -10,9 +10,9 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Decides when to raise the feature level. Every member of the Raft group must support the new level, even a member
- * that is down: if it returned with an older release, it could not read what was written meanwhile. A member reports
- * the highest level that it supports when it enters the {@link View}, the list of live members.
+ * Decides when to raise the feature level automatically. Every member of the Raft group must support the new level,
+ * even a member that is down: if it returned with an older release, it could not read what was written meanwhile. A
+ * member reports the highest level that it supports when it enters the {@link View}, the list of live members.
  *
  * <p>Once the level is raised, a rollback to the older release is impossible. All members must therefore first have
  * been in the view with the new release for a configured delay, without interruption. Every member measures that time,

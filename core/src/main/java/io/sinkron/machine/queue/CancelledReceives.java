@@ -16,10 +16,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class CancelledReceives {
-    /**
-     * The longest delay. It allows a lost message to be resent several times, and is no longer than a closing session
-     * waits for its consumers.
-     */
+    /** The longest delay. It allows a lost message between nodes to be resent several times. */
     private static final long PATIENCE_NANOS = 4 * OutStreams.RESEND_NANOS;
 
     private final List<QueueEffect> out;

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A compact, immutable map of a dead letter's headers. Every dead letter gets two additional headers, even when the
- * replicated state is full, and a sorted map of those two would double the heap of a small message. This map equals the
- * map that it was made from and has the same order, so it changes no answer, snapshot or size estimate.
+ * replicated state is full, and a sorted map of those two would add considerably to the heap of a small message. This
+ * map equals the map that it was made from and has the same order, so it changes no answer, snapshot or size estimate.
  */
 @NullMarked
 final class DeadLetterHeaders extends AbstractMap<String, String> {

@@ -24,8 +24,9 @@ import org.jspecify.annotations.Nullable;
  *   entry = hash(12) time(6) epoch(7) sequence(6) length of the nonce(1) nonce(8)
  * </pre>
  *
- * <p>An id is known by the first 96 bits of its SHA-256. Among ten million kept ids, a new one is mistaken for a
- * duplicate with a probability of about 10^-22, and a sender can't construct an id that matches another sender's.
+ * <p>An id is identified by the first 96 bits of its SHA-256. Among ten million kept ids, a new one is mistaken for a
+ * duplicate with a probability of about 10^-22, and it is infeasible to construct a different id with the same hash as
+ * a given one.
  *
  * <p>Entries are kept in blocks without spare room, and found by a hash table of their positions with linear probing.
  * Each operation costs O(1) amortized. Not thread-safe.

@@ -36,18 +36,18 @@ final class DeliveryHolders {
      */
     static final int MAX_RETURNS = 512;
 
-    /** How many sessions an uncertain queue is asked about before the next queue has its turn. */
+    /** The most sessions that an uncertain queue is asked about before the next queue has its turn. */
     private static final int SESSIONS_IN_A_ROW = 64;
 
     /**
-     * A queue's new owner also returns the deliveries of sessions that ended up to this long ago. The time is longer
-     * than a change of the owner takes.
+     * A queue's new owner also returns the deliveries of sessions that ended up to this long ago. The time is far
+     * longer than a change of the owner normally takes.
      */
     private static final long RECENT_NANOS = 60_000_000_000L;
 
     /**
-     * The most ended sessions that a queue's new owner asks about. The deliveries of others return at their visibility
-     * timeout.
+     * A queue's new owner asks about at most this many of the sessions that ended before it took over. The deliveries
+     * of older sessions return at their visibility timeout.
      */
     private static final int MAX_RECENT = 64;
 
@@ -67,7 +67,7 @@ final class DeliveryHolders {
     /** The sessions that have ended most recently, numbered consecutively. */
     private final TreeMap<Long, End> ends = new TreeMap<>();
 
-    /** The uncertain queues that have been asked about every ended session. */
+    /** The uncertain queues that are up to date: there is no ended session that they still have to be asked about. */
     private final Set<String> current = new LinkedHashSet<>();
 
     /**

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Remembers a queue's past enqueues, so that a repeated enqueue stores nothing. An enqueue is recognized by a message's
  * deduplication id, by its idempotency key, or by its random <em>nonce</em>. A nonce is kept until the enqueue is
- * <em>settled</em>, which means that its caller has the answer. {@link QueueTable} applies the rules.
+ * <em>settled</em>, which means that its caller has the answer, but at most for an hour. {@link QueueTable} applies the
+ * rules.
  *
  * <p>At feature level 1, deduplication ids are kept as text. From level 2 on, they are hashed. The ids of messages that
  * were moved here from another queue are then kept separately, because the queue's deduplication window doesn't apply
@@ -185,7 +186,7 @@ final class EnqueueMemory {
         }
     }
 
-    /** Returns when the entry was stored that {@link #forgetOldest} removes next. */
+    /** Returns when the oldest hashed id or idempotency key was stored; {@link #NEVER} if there is none. */
     long oldestMillis() {
         return Math.min(ids.oldestMillis(), Math.min(moveIds.oldestMillis(), oldestMillis(requests)));
     }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class LeanEntries {
     /**
-     * The delay after a proposal, after which every follower is treated as waiting for the entry. It limits how far the
-     * listeners and the stale reads of those followers lag behind.
+     * At most this long after a lean entry was proposed, every follower is treated as waiting for it. It limits how far
+     * the listeners and the stale reads of those followers lag behind.
      */
     static final long LINGER_NANOS = 10_000_000;
 

@@ -42,12 +42,14 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class ClientRequests {
     /**
-     * How often a request is repeated after a broken connection. The request itself may be the cause, for example if
-     * its answer is too large, and must not keep breaking connections until its deadline.
+     * The maximum number of times that a request is repeated after a broken connection. The request itself may be the
+     * cause, for example if its answer is too large, and must not keep breaking connections until its deadline.
      */
     private static final int MAX_BREAKS = 8;
 
-    /** How much earlier the member's deadline is than the caller's, so that the member's answer arrives in time. */
+    /**
+     * The member's deadline is up to this much earlier than the caller's, so that the member's answer arrives in time.
+     */
     private static final long MARGIN_NANOS = Duration.ofMillis(50).toNanos();
 
     private static final long CONFIRM_NANOS = Duration.ofMillis(50).toNanos();
@@ -258,9 +260,7 @@ final class ClientRequests {
         unconfirmedBytes = 0;
     }
 
-    /**
-     * Cancels a call if it is a receive. Other calls can't be cancelled and run to completion, as they do at a member.
-     */
+    /** Cancels a call if it is a receive. Other calls can't be cancelled, and run to completion. */
     void cancel(long call) {
         Open open = byCall.get(call);
         if (open != null) {

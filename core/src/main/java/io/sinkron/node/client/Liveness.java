@@ -5,9 +5,9 @@ import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Decides when a client pings its member, and when the member has been silent for too long. A network failure doesn't
- * close the connection, so only a timeout can detect it. That timeout, counted from an unanswered ping, is called the
- * <em>patience</em>. Uses no threads, clocks or I/O.
+ * Decides when a client pings its member, and when the member has been silent for too long. A network failure may leave
+ * the connection open, and then only a timeout can detect it. That timeout, counted from an unanswered ping, is called
+ * the <em>patience</em>. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class Liveness {

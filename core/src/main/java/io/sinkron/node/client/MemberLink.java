@@ -31,9 +31,10 @@ import org.jspecify.annotations.NullMarked;
  *       └───────────────────┴─────────────────────────────────────────────────────────┘
  * </pre>
  *
- * <p>A <em>move</em> is an orderly switch: the client sends no new calls and lets the open ones finish, so that none
- * has to be repeated. To <em>spread</em> the load, a client also checks from time to time whether it is connected to
- * the member that {@link MemberSearch} ranks first for it, and moves there if not. Uses no threads, clocks or I/O.
+ * <p>A <em>move</em> is an orderly switch: the client sends no new calls and gives the open ones a short time to
+ * finish, so that their outcome is known. To <em>spread</em> the load, a client also checks from time to time whether
+ * it is connected to the member that {@link MemberSearch} ranks first for it, and moves there if not. Uses no threads,
+ * clocks or I/O.
  */
 @NullMarked
 final class MemberLink {
@@ -44,8 +45,8 @@ final class MemberLink {
     private static final long MOVE_NANOS = Duration.ofSeconds(1).toNanos();
 
     /**
-     * If a connection breaks within this time, the client pauses for as long before it reconnects, so that it doesn't
-     * flood a member that keeps dropping it.
+     * If a connection breaks within this time after it was established, the client pauses for as long before it
+     * reconnects, so that it doesn't flood a member that keeps dropping it.
      */
     private static final long SHORT_NANOS = Duration.ofMillis(50).toNanos();
 
@@ -375,8 +376,9 @@ final class MemberLink {
         outputs.publish(new NodeEvent.Disconnected(status.member(), reason));
         readyUntilNanos = earlier(readyUntilNanos, isInOrder ? now + MOVE_NANOS : now);
         search.greet(now);
-        // Delay new attempts only for one that is already open. One that is still connecting may hang for long, for
-        // example if the member's own address is unreachable behind a load balancer.
+        // Give an earlier connection attempt a head start only if its connection is already open. An attempt that is
+        // still connecting may hang for a long time, for example if the member's own address is unreachable behind a
+        // load balancer.
         if (search.hasOpenAttempt()) {
             search.begin(stagger(now), now);
         } else {

@@ -234,8 +234,9 @@ final class MemberSearch {
     }
 
     /**
-     * Sends a {@code Hello} on every open attempt. The client must already have left its previous member. A new member
-     * catches up with the log when it is greeted, so afterwards the client must not see newer state elsewhere.
+     * Sends a {@code Hello} on every open attempt. The client must already have left its previous member. The new
+     * member catches up with the log when it is greeted, so any state that the client saw at the previous member after
+     * the greeting could be newer than the new member's.
      */
     void greet(long now) {
         attempts.replaceAll((connection, attempt) -> {
