@@ -8,8 +8,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Something that is wrong at a node, or is about to be. A node lists a finding for as long as the problem lasts.
- * Readiness, the log, the metrics and the dashboard all come from that list. Immutable.
+ * Something that is wrong at a node, or is about to be. A node lists a finding for as long as the problem lasts, or for
+ * a limited time after a single event. Readiness, the log, the metrics and the dashboard all come from that list.
+ * Immutable.
  *
  * <pre>{@code
  * for (Finding finding : node.cluster().findings()) {

@@ -13,8 +13,8 @@ import org.jspecify.annotations.NullMarked;
  * }</pre>
  *
  * @param name the cache's name; empty for the cache without a name
- * @param entries the number of its entries. An expired entry is still counted for about a minute in the replicated
- *     state, and for an eighth of its time to live in Redis
+ * @param entries the number of its entries. In the replicated state, an expired entry is still counted for about a
+ *     minute
  * @param bytes the size of its keys and values, plus about 220 bytes per entry
  * @param loadedBytes the space used by values from a loader. In Redis, this is somewhat more than their share of
  *     {@code bytes}

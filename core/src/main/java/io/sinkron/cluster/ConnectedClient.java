@@ -12,7 +12,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record ConnectedClient(NodeId id, String address) {
-    /** {@return the name that its application gave it; several clients may have the same} */
+    /** {@return its id without the random part, which is normally the name that its application gave it} */
     public String name() {
         int dot = id.value().lastIndexOf('.');
         return dot < 0 ? id.value() : id.value().substring(0, dot);

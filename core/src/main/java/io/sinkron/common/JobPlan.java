@@ -15,8 +15,8 @@ public record JobPlan(long nextMillis, long periodMillis) {
     public static final JobPlan NONE = new JobPlan(0, 0);
 
     /**
-     * A job with a shorter period than this is <em>frequent</em>. To limit the writes to the log, such a job reports
-     * each kind of outcome at most once in this time.
+     * A job with a shorter period than this is <em>frequent</em>. To limit the writes to the log, each process reports
+     * each kind of outcome of such a job at most once in this time.
      */
     public static final long FREQUENT_MILLIS = 5_000;
 

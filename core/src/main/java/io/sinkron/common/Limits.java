@@ -11,7 +11,7 @@ import org.jspecify.annotations.NullMarked;
 public final class Limits {
     // Calls
 
-    /** The longest name of a lock, queue, key or session. */
+    /** The longest name of a lock or queue, and the longest id of a session. */
     public static final int MAX_NAME_BYTES = 512;
 
     /** The longest name of a lock owner, and the longest label. */
@@ -20,10 +20,10 @@ public final class Limits {
     /** The longest idempotency key. */
     public static final int MAX_IDEMPOTENCY_KEY_CHARACTERS = 128;
 
-    /** The longest timeout of a call: the longest allowed wait for a lock, plus one minute. */
+    /** The longest timeout of a call: the longest {@code maxWait} of a lock request, plus one minute. */
     public static final long MAX_CALL_MILLIS = 660_000;
 
-    /** The most items in a page of a list. */
+    /** The largest page size that a caller may choose for a list of locks or jobs. */
     public static final int MAX_PAGE = 1_000;
 
     /**
@@ -57,8 +57,8 @@ public final class Limits {
     public static final int MAX_LOCKS_AT_ONCE = 1_000;
 
     /**
-     * The most job records that running jobs may create. Operators' commands, such as a pause, may create as many
-     * again.
+     * The most job records that the reports of scheduled jobs may create. Operators' commands, such as a pause, may
+     * create as many again.
      */
     public static final int MAX_JOBS = 2_000;
 
@@ -75,7 +75,7 @@ public final class Limits {
      */
     public static final int MAX_SEND_BYTES = 6 << 20;
 
-    /** The most headers of a message. */
+    /** The most headers that a sender may give a message. */
     public static final int MAX_HEADERS = 32;
 
     /** The longest name of a header. */
@@ -107,7 +107,7 @@ public final class Limits {
     /** The greatest {@code maxLength} of a queue. */
     public static final int MAX_QUEUE_LENGTH = 1_000_000_000;
 
-    /** The most queues in a list. */
+    /** The largest page size that a caller may choose for a list of queues. */
     public static final int MAX_LISTED_QUEUES = 10_000;
 
     // Caches

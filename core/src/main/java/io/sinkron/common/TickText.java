@@ -13,8 +13,9 @@ public final class TickText {
     private static final long DAY_MILLIS = 86_400_000;
 
     /**
-     * A tick is shown as a time only if, read as milliseconds, it falls between this year and {@link #LAST_YEAR}.
-     * Counts of days, minutes or seconds, and dates written as digits, such as 203001310230, fall outside that range.
+     * A tick is shown as a time only if, read as milliseconds, it falls in the years from {@code FIRST_YEAR} to
+     * {@link #LAST_YEAR}. Counts of days, minutes or seconds, and dates written as digits, such as 203001310230, fall
+     * outside that range.
      */
     private static final int FIRST_YEAR = 2000;
 

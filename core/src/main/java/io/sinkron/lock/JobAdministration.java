@@ -6,8 +6,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Shows, pauses and reruns scheduled jobs. The cluster keeps one record for each job of {@link LockOperations#schedule},
- * {@link LockOperations#scheduleUntilDone} and Spring's {@code @RunOnce}. The record outlives the job's instances.
+ * Shows, pauses and reruns scheduled jobs. The cluster keeps one record for each job of
+ * {@link LockOperations#schedule}, {@link LockOperations#scheduleUntilDone} and Spring's {@code @RunOnce}. The record
+ * outlives the job's <em>instances</em>, which are the processes that schedule it. A <em>tick</em> is the scheduled
+ * time that identifies one run.
  *
  * <pre>{@code
  * JobAdministration jobs = node.locks().jobs();
@@ -20,8 +22,8 @@ import org.jspecify.annotations.NullMarked;
  * recorded. Further jobs run without a record, and 2,000 of those can still be paused or rerun. Unless the job is paused,
  * its record expires 14 days after its last announced tick.
  *
- * <p>All calls need feature level 6, and throw an {@link IllegalArgumentException} below it. A limited client needs the
- * right to the job's lock. Thread-safe.
+ * <p>All calls need feature level 6, and throw an {@link IllegalArgumentException} below it. A client with restricted
+ * rights needs the right to the job's lock. Thread-safe.
  */
 @NullMarked
 public interface JobAdministration {

@@ -4,7 +4,7 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * One attempt of a scheduled job, as its instance has reported it. Immutable.
+ * One attempt of a scheduled job, as reported by the process that ran it. Immutable.
  *
  * @param tick the time for which the job ran, in milliseconds since 1970
  * @param fencingToken the token of the job's lock; a later run has a greater one

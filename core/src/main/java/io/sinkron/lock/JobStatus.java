@@ -5,7 +5,8 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * What the cluster knows about a scheduled job. Times are in milliseconds since 1970. Immutable.
+ * What the cluster knows about a scheduled job. An <em>instance</em> is a process that schedules the job, and a
+ * <em>tick</em> is the scheduled time of one run. Times are in milliseconds since 1970. Immutable.
  *
  * <p>A job whose period is less than five seconds reports no starts, and each instance reports each outcome at most
  * once in five seconds. The runs shown for such a job are therefore samples, and never have the outcome {@code LOST}.

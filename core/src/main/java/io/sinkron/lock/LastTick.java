@@ -9,7 +9,7 @@ import org.jspecify.annotations.NullMarked;
  * record. Immutable.
  *
  * <p>If a name has no last tick, a run of {@link LockOperations#scheduleUntilDone} records the millisecond before its
- * own tick when it begins. No job has run for that tick.
+ * own tick when it begins. That value is only a starting point, and no job has run for it.
  *
  * @param name the name of the job and of its lock
  * @param tick the tick

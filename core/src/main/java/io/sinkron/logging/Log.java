@@ -72,7 +72,8 @@ public final class Log {
     private void log(Level level, String format, @Nullable Object[] arguments) {
         try {
             if (isAlwaysDeferred || ServingThreads.isCurrent()) {
-                // A waiting line must show the present state of its arguments, and must not keep a message's body.
+                // Convert the arguments to text now. They may change before the line is written, and the queued line
+                // must not keep large objects, such as a message's body, alive.
                 Object[] texts = Arrays.stream(arguments).map(Log::snapshot).toArray();
                 LogWriter.submit(() -> write(level, format, texts), level == Level.ERROR);
             } else {

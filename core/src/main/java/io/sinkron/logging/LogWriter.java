@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 public final class LogWriter {
-    /** The most lines that wait for the backend. */
+    /** When this many lines are waiting for the backend, further lines other than errors are dropped. */
     public static final int MAX_LINES = 8_192;
 
     /** Further room for errors, so that a flood of warnings can't displace the reason why a node has stopped. */
@@ -29,7 +29,10 @@ public final class LogWriter {
     private static boolean isFinishing;
     private static long dropped;
 
-    /** A container may select an application's logging configuration by the context class loader. */
+    /**
+     * A waiting line. It keeps the caller's context class loader, because a container may select the application's
+     * logging configuration by that loader.
+     */
     private record Line(Runnable write, @Nullable ClassLoader loader) {}
 
     private LogWriter() {}
@@ -53,7 +56,10 @@ public final class LogWriter {
         }
     }
 
-    /** Wakes or starts the thread if lines wait. Nodes call this regularly, because a start fails at the thread limit. */
+    /**
+     * Wakes or starts the thread if lines wait. Nodes call this regularly, because an earlier attempt to start the
+     * thread may have failed at the process's limit on threads.
+     */
     public static void resume() {
         synchronized (LINES) {
             if (thread != null) {
