@@ -165,7 +165,7 @@ public final class Outbox {
      *
      * @param database the database
      * @return the current status
-     * @throws SQLException if the query fails, or takes more than 20 seconds
+     * @throws SQLException if the query fails, or takes more than 20 seconds in a database other than H2
      */
     public static OutboxStatus status(DataSource database) throws SQLException {
         return new OutboxTable(new Database(database, TIMEOUT_SECONDS)).status();
@@ -178,7 +178,7 @@ public final class Outbox {
      *
      * @param database the database
      * @return the number of messages that wait again
-     * @throws SQLException if the statement fails, or takes more than 20 seconds
+     * @throws SQLException if the statement fails, or takes more than 20 seconds in a database other than H2
      */
     public static long retryFailed(DataSource database) throws SQLException {
         return new OutboxTable(new Database(database, TIMEOUT_SECONDS)).retryFailed();

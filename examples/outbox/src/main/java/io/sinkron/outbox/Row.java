@@ -24,7 +24,7 @@ record Row(RowRef ref, Message<Bytes> stored, String headers, Duration age) {
         return !stored.timeToLive().isZero() && remaining(stored.timeToLive()).isZero();
     }
 
-    /** Throws an {@link IllegalArgumentException} if the headers are malformed. */
+    /** Returns the message to send. Throws an {@link IllegalArgumentException} if the headers are malformed. */
     Message<Bytes> toMessage() {
         String sendId = sendId();
         Message<Bytes> message = new Message<>(

@@ -3,7 +3,10 @@ package io.sinkron.outbox;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
-/** Tracks when a periodic task of the relay is next due. A new timer is due immediately. */
+/**
+ * Tracks when something is due, such as the next run of a periodic task or the end of a time limit. A new timer is due
+ * immediately.
+ */
 @NullMarked
 final class Timer {
     private long dueNanos = System.nanoTime();
