@@ -44,7 +44,9 @@ final class CollectionKinds {
     /** The kind of {@code List.of}. */
     private static final int NULL_FREE_LIST = 1;
 
-    /** The kind of {@code Stream.toList}, which has the same class but permits null. */
+    /**
+     * The kind of {@code Stream.toList}, whose result has the same class as that of {@code List.of}, but permits null.
+     */
     private static final int STREAMED_LIST = 2;
 
     private static final List<Function<Object, Object>> MAKERS = List.of(
@@ -99,8 +101,9 @@ final class CollectionKinds {
     private CollectionKinds() {}
 
     /**
-     * Returns whether this is a JDK collection that stores its own elements. Views don't qualify, because they may wrap
-     * a lazily loaded collection.
+     * Returns whether this is one of the JDK's collection classes that are known to hold their elements themselves.
+     * Views such as {@code Collections.unmodifiableList} don't qualify, because they may wrap a lazily loaded
+     * collection.
      */
     static boolean isKnown(Class<?> type) {
         return KINDS.containsKey(type)

@@ -47,7 +47,7 @@ final class DecodedValues {
     }
 
     /** Returns the value that was decoded from these bytes as this type, or null if none is kept. */
-    @SuppressWarnings("ReferenceEquality") // a copy returns the same object until its entry changes
+    @SuppressWarnings("ReferenceEquality") // a fast path, because hits usually pass the same Bytes object
     Cache.@Nullable ValueWrapper find(Object key, Bytes stored, @Nullable Type type) {
         Decoded decoded = values.get(key);
         if (decoded == null || !decoded.type.equals(type)) {

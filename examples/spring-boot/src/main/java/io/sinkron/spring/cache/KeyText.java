@@ -52,7 +52,7 @@ public final class KeyText {
         this.special = special;
     }
 
-    /** Returns the text of a key, or a digest of it if the cluster would refuse that text. */
+    /** Returns the text of a key, or a digest of that text if it is too long or isn't valid Unicode. */
     public static String of(Object key, Parts special) {
         String text = whole(key, special);
         if (text.length() > MAX_BYTES / 3) {
@@ -87,7 +87,7 @@ public final class KeyText {
                 || part.getClass().isArray();
     }
 
-    @SuppressWarnings("JavaUtilDate") // an application's key may be one
+    @SuppressWarnings("JavaUtilDate") // an application's key may be a Date
     private String text(@Nullable Object key) {
         String own = key == null ? null : special.write(key);
         if (own != null) {

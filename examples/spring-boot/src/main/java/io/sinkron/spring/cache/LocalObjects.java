@@ -10,13 +10,14 @@ import org.springframework.cache.Cache;
 import org.springframework.util.ConcurrentLruCache;
 
 /**
- * Holds the values of one cache that stay in this process, because they can't be shared exactly as JSON. Thread-safe.
+ * Holds the values of one cache that stay in this process, because they can't be shared exactly as JSON, or because the
+ * cache is configured not to share them. Thread-safe.
  *
  * <p>Evictions by other instances must still invalidate these objects. Each object is therefore stored with a number,
  * its <i>basis</i>, and is valid only while the key's entry in the cluster has the same basis. By default, an entry's
  * basis is its version. A <i>token</i> is an entry that contains only a basis. It keeps the objects valid although the
- * version changes, as when the token replaces the placeholder of a load, or a read renews the token. A
- * {@link StoredJson} entry can also state its basis, in its header.
+ * version changes, as when the token replaces the placeholder of a load, or a read rewrites the token to extend its
+ * idle time. A {@link StoredJson} entry can also state its basis, in its header.
  */
 @NullMarked
 final class LocalObjects {

@@ -97,7 +97,8 @@ final class LostFields {
     private Optional<Field> compareFields(Object value, Object copy) {
         for (Field field : ValueFields.of(value.getClass())) {
             Object content = ValueFields.read(field, value);
-            // Jackson restores a back reference only within its parent.
+            // Skip generated fields and back references. Jackson restores a back reference only when it reads the
+            // parent object, so a copy of the child alone lacks it.
             if (content == null
                     || field.getName().contains("$")
                     || ValueFields.hasAnnotation(field, "JsonBackReference")) {

@@ -40,7 +40,7 @@ final class PlainData {
     private static final int MAX_DEPTH = 100;
     private static final int MAX_OBJECTS = 1_000_000;
 
-    /** Immutable classes whose {@code equals} compares all their state. */
+    /** Immutable JDK classes whose instances are compared with {@code equals}, and not field by field. */
     private static final Set<Class<?>> VALUES = Set.of(
             String.class,
             Boolean.class,
@@ -86,7 +86,7 @@ final class PlainData {
         return walk.hasCycle;
     }
 
-    /** Returns the number of objects in the value. */
+    /** Checks a value and its parts, and returns their number, without those for which {@link #isValue} is true. */
     private int visit(@Nullable Object value, int depth) {
         if (value == null || isValue(value)) {
             return 0;
@@ -163,7 +163,7 @@ final class PlainData {
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // the very same pair of objects
+    @SuppressWarnings("ReferenceEquality") // checks whether these two instances were already compared
     private void compare(@Nullable Object value, @Nullable Object copy, Object place) {
         if (value == null || copy == null || value.getClass() != copy.getClass()) {
             if (value != null || copy != null) {
@@ -188,7 +188,10 @@ final class PlainData {
         }
     }
 
-    /** Returns whether no program can change a value or any of its parts, so that all callers may get one object. */
+    /**
+     * Returns whether a value and all its parts are immutable, so that all callers may get the same object. An
+     * application's class counts as immutable if all its fields are final.
+     */
     static boolean isImmutable(@Nullable Object value) {
         return isImmutable(value, 0);
     }

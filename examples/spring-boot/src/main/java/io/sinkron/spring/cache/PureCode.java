@@ -133,8 +133,8 @@ final class PureCode {
             boolean isOfEnum = load(owner).isEnum();
             if (isOfEnum || opcode == Opcodes.GETSTATIC || opcode == Opcodes.PUTSTATIC) {
                 Field field = Objects.requireNonNull(ReflectionUtils.findField(load(owner), name));
-                // Only an enum's constants and simple fields are safe, because it may be a singleton with mutable
-                // state.
+                // An enum may be a singleton with mutable state. So of its fields, only the constants and the final
+                // fields that are synthetic, primitive or strings count as safe.
                 boolean isPlain = field.isEnumConstant()
                         || field.isSynthetic()
                         || field.getType().isPrimitive()

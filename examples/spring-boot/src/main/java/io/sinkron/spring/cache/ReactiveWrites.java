@@ -189,7 +189,8 @@ final class ReactiveWrites implements ReactiveTransaction.Participant {
 
     /**
      * Logs the first failure, and always returns true. The failure isn't passed on, because the caller might then
-     * repeat work that is already committed. The store retries failed evictions by itself.
+     * repeat work that is already committed. The store itself repeats the evictions that have failed because of an
+     * outage.
      */
     private boolean report(Throwable failure) {
         if (failed.complete(true)) {

@@ -33,7 +33,7 @@ import org.springframework.util.ReflectionUtils;
  */
 @NullMarked
 final class Template implements Supplier<Object> {
-    /** An upper estimate of a small object without its content. */
+    /** A generous estimate of the heap that a small object needs, without its content. */
     private static final int OBJECT_BYTES = 48;
 
     private static final ClassValue<Maker> MAKERS = new ClassValue<>() {
@@ -122,7 +122,7 @@ final class Template implements Supplier<Object> {
         }
     }
 
-    @SuppressWarnings("JavaUtilDate") // an application's value may have one
+    @SuppressWarnings("JavaUtilDate") // an application's value may contain a Date
     private static Maker makerOf(Object value) {
         Class<?> type = value.getClass();
         if (value instanceof EnumSet<?> set) {
