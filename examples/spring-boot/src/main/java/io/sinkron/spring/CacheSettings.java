@@ -38,7 +38,10 @@ final class CacheSettings {
     private static final String REDIS = "spring.cache.redis.time-to-live";
     private static final Duration LONGEST_LIFE = Duration.ofMillis(CacheConfig.MAX_TTL_MILLIS);
 
-    /** The feature level from which a cluster records {@code max-stored-size} and {@code keep-loaded}. */
+    /**
+     * The lowest feature level at which a cluster supports the options {@code max-stored-size} and {@code keep-loaded}.
+     * A cluster's feature level rises after all its members have been upgraded.
+     */
     private static final int BOUNDED_LEVEL = 3;
 
     private final Namespace namespace;
@@ -56,7 +59,8 @@ final class CacheSettings {
         binder.bind("spring.cache.cache-names", Bindable.listOf(String.class)).ifBound(names::addAll);
         binder.bind(CAFFEINE, String.class).ifBound(this::takeCaffeine);
         binder.bind(REDIS, Duration.class).ifBound(this::takeRedis);
-        // Fails the start, and not the first call, for a wrong default.
+        // Build a configuration from the defaults, so that an invalid default fails the application's startup instead
+        // of the first use of a cache.
         var unused = config("defaults", BOUNDED_LEVEL);
         if (defaults != null) {
             warnIfDiscarded("cache-defaults", defaults, defaults.keepLoaded());
@@ -64,7 +68,10 @@ final class CacheSettings {
         named.forEach((cache, own) -> warnIfDiscarded("caches." + cache, own, option(cache, CacheOptions::keepLoaded)));
     }
 
-    /** The owner of a write-through cache expects its values to last, which also requires {@code keep-loaded}. */
+    /**
+     * Warns if a write-through cache doesn't set {@code keep-loaded}. Such a cache is probably meant to retain its
+     * values, but without that option the cluster may still discard them.
+     */
     private static void warnIfDiscarded(String at, CacheOptions options, @Nullable Boolean keepLoaded) {
         if (options.durability() == Durability.WRITE_THROUGH && keepLoaded == null) {
             LOG.warn(
@@ -103,7 +110,7 @@ final class CacheSettings {
                 takenOver.add(config -> config.maxEntries((int) entries));
             }
             case "", "initialCapacity", "recordStats" -> {
-                // These change no result.
+                // Ignore these without a warning, because they don't affect which values the cache returns.
             }
             default -> throw new IllegalArgumentException("this option is not supported; see sinkron.cache-defaults");
         }
@@ -113,7 +120,7 @@ final class CacheSettings {
         return DurationStyle.detectAndParse(text.toLowerCase(Locale.ROOT));
     }
 
-    /** For Redis, a time that isn't positive means for ever. */
+    /** Adopts the time to live of Spring Boot's Redis cache, for which zero or a negative time means no expiry. */
     private void takeRedis(Duration set) {
         if (set.compareTo(Duration.ZERO) > 0) {
             Duration life = within(REDIS, set, Duration.ofMillis(1), LONGEST_LIFE);
@@ -121,7 +128,10 @@ final class CacheSettings {
         }
     }
 
-    /** These properties were written for another cache, so a value beyond Sinkron's range doesn't fail the start. */
+    /**
+     * Limits a value to the range that Sinkron supports, and warns if that changes it. The property was written for
+     * Caffeine or Redis, so a value outside the range must not fail the startup.
+     */
     private static <T extends Comparable<T>> T within(String property, T value, T least, T most) {
         T nearest = value.compareTo(least) < 0 ? least : value.compareTo(most) > 0 ? most : value;
         if (!nearest.equals(value)) {
@@ -182,7 +192,10 @@ final class CacheSettings {
         return config.build();
     }
 
-    /** A cluster below the level would refuse every write of a cache with such an option, also the evictions. */
+    /**
+     * Returns whether the cluster has reached {@link #BOUNDED_LEVEL}, and warns if it hasn't. The caller must then
+     * leave the option out, because that cluster would refuse the cache's writes and evictions.
+     */
     private static boolean isSupported(String option, String cache, int level) {
         if (level < BOUNDED_LEVEL) {
             LOG.warn(

@@ -10,10 +10,10 @@ import org.jspecify.annotations.NullMarked;
  * Limits the calls of each {@link RunOnce} job that are waiting or running at this instance. Each call belongs to a
  * <i>tick</i>, which is a scheduled time of its job. Thread-safe.
  *
- * <p>Spring's thread pool scheduler makes a schedule's next call only after the previous one has returned. Its
- * scheduler for virtual threads doesn't wait, so after a slow run the calls for all missed ticks would run in a burst.
- * This class allows only as many calls as the pool would make. Spring never waits for a reactive job either, and each
- * call of such a job occupies a thread, so it is limited to one call at a time.
+ * <p>Spring's thread pool scheduler makes a schedule's next call only after the previous one has returned. With a cron
+ * or fixed-rate schedule, its scheduler for virtual threads doesn't wait, so calls would pile up during a slow run.
+ * This class allows about as many calls as the pool would make. With those schedules, Spring doesn't wait for a
+ * reactive job either. Each call of a reactive job occupies a thread, so such a job is limited to one call at a time.
  */
 @NullMarked
 final class CallsInProgress {

@@ -17,8 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Sends one message after its transaction has committed, when the application can't repeat the send any more. The
- * timeout is long, because an overloaded node refuses calls with short timeouts first.
+ * Sends one message after its transaction has committed, when the application can't repeat the send any more. The send
+ * has a long timeout of five minutes, because an overloaded node refuses the calls that it can't finish in time.
  *
  * <p>A send is a series of <i>steps</i>, each of which is an attempt or a wait. The committing thread runs the steps in
  * {@link #runFor}, which keeps the send in that thread's trace. If the send takes too long, it continues in the

@@ -50,15 +50,16 @@ final class EarlyBeans implements BeanFactoryPostProcessor, SmartInitializingSin
     }
 
     private void note(String name) {
-        // Spring registers all unordered post-processors together, so QueueListeners shows whether the starter's are
-        // there.
+        // Spring registers all unordered post-processors together. So if QueueListeners isn't registered yet, neither
+        // is the starter's other post-processor, LockChecks, and this bean is early.
         if (isEarly
                 && beans instanceof AbstractBeanFactory factory
                 && factory.getBeanPostProcessors().stream().noneMatch(QueueListeners.class::isInstance)) {
             missed.add(name);
         } else {
             isEarly = false;
-            // After a cycle of advisors, Spring discards an early bean and creates it again. The new bean isn't early.
+            // Spring may discard an early bean and create it again later, as after a circular reference between
+            // advisors. The new instance is post-processed normally, so it doesn't count as early.
             missed.remove(name);
         }
     }

@@ -4,7 +4,10 @@ import io.sinkron.spring.cache.KeyText;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.util.Assert;
 
-/** Converts an object that identifies a lock to a string. Equal objects give the same string in every process. */
+/**
+ * Converts an object that identifies a lock to a string. It refuses objects with the default {@code toString()}, whose
+ * result would differ from process to process.
+ */
 @NullMarked
 final class KeyTexts {
     private KeyTexts() {}

@@ -37,7 +37,10 @@ final class ListenerMethod {
 
     private static final Pattern RATE = Pattern.compile("(\\d+) ?/ ?(\\d*)(ms|s|m|h|d)");
 
-    /** The observation of the message whose handler has just failed on this thread. */
+    /**
+     * Passes a message's observation from {@link Handler#handle} to {@link Handler#onFailure} on the same thread. It is
+     * set before the listener method is called, and stays set if that call fails.
+     */
     private static final ThreadLocal<@Nullable Observation> FAILED = new ThreadLocal<>();
 
     private final AnnotatedMethod<QueueListener> source;

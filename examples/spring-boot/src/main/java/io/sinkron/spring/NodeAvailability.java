@@ -10,9 +10,9 @@ import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
 
 /**
- * Makes Spring Boot's liveness and readiness probes reflect the node. The application isn't ready while a service that
- * it needs is unavailable. It is reported as broken only if the node has stopped, because restarting the application
- * wouldn't help a cluster that has lost its majority.
+ * Makes Spring Boot's liveness and readiness probes reflect the node. If {@code decidesReadiness} is set, the
+ * application isn't ready while a service that it needs is unavailable. This class reports it as broken only if the
+ * node has stopped, because restarting the application wouldn't help a cluster that has lost its majority.
  */
 @NullMarked
 final class NodeAvailability extends ApplicationAvailabilityBean {

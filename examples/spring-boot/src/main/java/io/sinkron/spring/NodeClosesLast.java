@@ -10,8 +10,9 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextClosedEvent;
 
 /**
- * Makes every singleton depend on the node when the context closes, so that Spring closes the node last. Beans use the
- * node through annotations, which Spring doesn't see as a dependency, and may do so while they are destroyed.
+ * Makes the singletons depend on the node when the context closes, so that Spring destroys them before it closes the
+ * node. The node's own dependencies are left out. Beans use the node through annotations, which Spring doesn't see as a
+ * dependency, and may do so while they are destroyed.
  */
 @NullMarked
 final class NodeClosesLast implements ApplicationListener<ContextClosedEvent> {

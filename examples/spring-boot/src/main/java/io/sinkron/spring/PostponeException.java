@@ -7,8 +7,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Lets a {@link QueueListener} method postpone its message, as {@link Delivery#postpone} does. The message is delivered
- * again after the delay, and the attempt doesn't count as a failure. Like any exception, it rolls the method's
- * transaction back.
+ * again after the delay, and the attempt doesn't count as a failure. Like other unchecked exceptions, it rolls the
+ * method's transaction back.
  *
  * <pre>
  * &#64;QueueListener("payouts")

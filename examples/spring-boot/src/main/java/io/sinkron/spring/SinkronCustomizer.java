@@ -13,8 +13,8 @@ import org.jspecify.annotations.NullMarked;
  * }
  * </pre>
  *
- * <p>If the properties configure no members, the builder's log is kept only in memory. A customizer that sets the
- * members must therefore set the log, too.
+ * <p>If the properties configure neither a cluster nor a data directory, the builder's log is kept only in memory. A
+ * customizer that sets the members must then set the log, too.
  */
 @NullMarked
 @FunctionalInterface
