@@ -29,8 +29,8 @@ final class Schedule {
     }
 
     /**
-     * Adds a component without a tick function. It does its work at the end of every iteration of the event loop, and
-     * only needs the loop to wake up at its deadline.
+     * Adds a component without a tick function. The event loop calls it anyway in every iteration, so it only needs the
+     * loop to wake up at its deadline.
      */
     void addDeadline(LongUnaryOperator deadline) {
         deadlines.add(deadline);

@@ -16,8 +16,9 @@ import io.sinkron.spi.StoredSnapshot;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Asks the node's driver to write and restore snapshots outside the event loop, in steps, and processes the result of
- * each step. A <em>turn</em> is one iteration of the event loop. Uses no threads, clocks or I/O.
+ * Asks the node's driver (the runtime that performs its effects) to write and restore snapshots outside the event loop,
+ * in steps, and processes the result of each step. A <em>turn</em> is one iteration of the event loop. Uses no threads,
+ * clocks or I/O.
  */
 @NullMarked
 final class SnapshotWork {

@@ -7,17 +7,17 @@ import org.jspecify.annotations.NullMarked;
  * latency of their answers. {@link Entrance} makes further calls wait. There are three states:
  *
  * <ol>
- * <li><b>Unlimited</b>, while answers are prompt or the open calls can be served well within a timeout. A stalled
- *     cluster gives no answers, and so doesn't change the state. The one exception is a sudden burst of cache writes,
- *     which is let in gradually.
+ * <li><b>Unlimited</b>, while answers are prompt or the open calls can be served well within a timeout. Cache writes
+ *     have a limit even in this state, but it rises over time, so that a sudden burst is let in gradually.
  * <li><b>Limited</b> to enough calls to keep the cluster busy. The others wait at this node instead of in the cluster,
  *     which doesn't delay their completion. None is refused, because the cluster may still catch up.
  * <li><b>Shedding</b>, once the backlog has made a call time out. A waiting call is refused if it has too little time
  *     left when it could start, so the cluster works only on calls that can finish in time.
  * </ol>
  *
- * <p>Answers are counted in <em>periods</em>. A period ends with the first answer after {@link #PERIOD_NANOS}, so that
- * it includes a whole batch of answers even on a slow disk. Uses no threads, clocks or I/O.
+ * <p>Answers are counted in <em>periods</em>. A period ends with the first answer or timeout after
+ * {@link #PERIOD_NANOS}, so that it includes a whole batch of answers even on a slow disk. Uses no threads, clocks or
+ * I/O.
  */
 @NullMarked
 final class AdaptiveLimit {
@@ -32,12 +32,15 @@ final class AdaptiveLimit {
     /** The minimum number of open calls that counts as a backlog. */
     private static final int MIN_BACKLOG = 16;
 
-    /** Added to every computed limit, so that a limit can grow from zero and competing nodes get similar shares. */
+    /**
+     * Added to the limit in the limited and shedding states, so that it can grow from zero and competing nodes get
+     * similar shares.
+     */
     private static final int HEADROOM = 4;
 
     /**
-     * The limit, as a multiple of the answers per period. A commit has up to three stages, and each needs its own batch
-     * of calls to stay busy.
+     * The limit, as a multiple of the answers per period. Several batches of calls must be in flight, so that the
+     * stages of a commit can work on different batches at once.
      */
     private static final int PERIODS_IN_FLIGHT = 3;
 
@@ -182,8 +185,8 @@ final class AdaptiveLimit {
     /**
      * Returns whether to refuse a waiting call that could start now, because it has too little time left. Each refusal
      * prolongs the shedding. An acquire is refused once it has waited for a quarter of its timeout, because most of
-     * that time is meant for waiting for the lock, and a timeout costs an extra command to cancel it. A call whose
-     * timeout exceeds {@link #hopelessNanos} is never refused.
+     * that time is meant for waiting for the lock, and a timeout costs an extra command to cancel it. The result is
+     * false for a call whose timeout exceeds {@link #hopelessNanos}.
      */
     boolean sheds(long timeoutNanos, long leftNanos, long now) {
         double needed = isOfAcquires

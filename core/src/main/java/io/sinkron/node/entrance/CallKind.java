@@ -12,7 +12,7 @@ import org.jspecify.annotations.NullMarked;
 /** Classifies calls for admission control. Calls of one kind and one queue or cache cost about the same. */
 @NullMarked
 public enum CallKind {
-    /** An acquire, or the opening of a session. */
+    /** A lock acquire, except that of a scheduled job's run, or the opening of a session. */
     ACQUIRE("acquires"),
     /** A send, or another change to a queue that must stay in order with sends, such as a purge. */
     SEND("sends"),
@@ -24,8 +24,8 @@ public enum CallKind {
      */
     LOOKUP("cache lookups"),
     /**
-     * A call that is never delayed, because it extends or finishes earlier work (a keepalive, a release), is meant to
-     * wait (a receive), or comes from an operator.
+     * A call that admission control doesn't delay, for example because it extends or finishes earlier work (a
+     * keepalive, a release) or is meant to wait (a receive).
      */
     EXEMPT("other calls");
 

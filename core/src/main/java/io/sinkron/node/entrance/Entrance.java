@@ -41,14 +41,14 @@ public final class Entrance implements Outputs.Progress {
     private static final long MAX_FLYING_BYTES = 16 << 20;
 
     /**
-     * The most calls that one {@link #advance} starts. This and the next two limits keep each iteration of the event
-     * loop short.
+     * One {@link #advance} stops after it has started this many calls, not counting those of {@link #flyFollowers}.
+     * This and the next two limits keep each iteration of the event loop short.
      */
     private static final int TURN_CALLS = 128;
 
     private static final int TURN_REFUSALS = 64;
 
-    /** The most waiting calls that one {@link #advance} examines. */
+    /** The most steps of one {@link #advance}. A step tries to start a waiting call, or refuses an expired one. */
     private static final int TURN_STEPS = 2_048;
 
     /** When a backlog is shedding load and this many calls are waiting, it refuses new calls on arrival. */
@@ -279,8 +279,8 @@ public final class Entrance implements Outputs.Progress {
     }
 
     /**
-     * Returns the refusal that a new call would get on arrival, or empty if it would be accepted. The caller's thread
-     * checks this first, because an application can make calls faster than the node's thread can refuse them.
+     * Returns the refusal for a new call whose backlog is too crowded to accept it, and otherwise empty. The caller's
+     * thread checks this first, because an application can make calls faster than the node's thread can refuse them.
      */
     public Optional<Refusal.Overloaded> refusal(Call call, long time) {
         Map<Subject, Long> closed = crowded;
@@ -476,8 +476,8 @@ public final class Entrance implements Outputs.Progress {
      * Starts the waiting calls for which there is room, and refuses those that are too late. Call this once in every
      * iteration of the event loop.
      *
-     * @param isNodeServing false while the node is cut off or has no leader. No calls are shed then, so they wait until
-     *     their deadlines
+     * @param isNodeServing false while the node has no valid lease or no leader, or is a client without a serving
+     *     member. Waiting calls are then refused only at their deadlines
      */
     public void advance(boolean isNodeServing) {
         isServing = isNodeServing;

@@ -9,10 +9,10 @@ import org.jspecify.annotations.NullMarked;
  * external store.
  *
  * <p>A node may still hold an older value of a deleted key, and write it to main memory when another member fails. If
- * the record of the deletion had been purged by then, the old value would be accepted as new. A leader therefore purges
- * no deleted key during its first minute with a confirmed majority. After an outage of the whole cluster, that is long
- * enough for every member either to write its values or to be excluded, after which its writes are refused. Uses no
- * threads, clocks or I/O.
+ * the record of the deletion had been purged by then, the old value would be accepted as new. This class therefore
+ * schedules no purge of deleted keys during a leader's first minute with a confirmed majority. After an outage of the
+ * whole cluster, that is long enough for every member either to write its values or to be excluded, after which its
+ * writes are refused. Uses no threads, clocks or I/O.
  */
 @NullMarked
 public final class DeadKeys {

@@ -79,8 +79,8 @@ public final class EarlyElections {
     }
 
     /**
-     * Called for each message from a peer. A message from the suspected leader cancels the early election: it arrived
-     * on a new connection, so the leader is alive.
+     * Called when a message has arrived from a peer. A message from the suspected leader cancels the early election: it
+     * arrived on a new connection, so the leader is alive.
      */
     public void heard(NodeId peer) {
         if (peer.equals(suspect)) {

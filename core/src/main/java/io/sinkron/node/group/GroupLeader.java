@@ -30,8 +30,8 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>A member that is to be removed is first <em>drained</em>: while it still follows the log, it is taken out of the
  * view (the list of serving members), so that its queues and cache keys move to other members. Only then does it leave
- * the group. A leader that is to be removed or demoted first transfers the leadership to a voter that stays, because
- * two departing voters could otherwise pass it back and forth forever. Uses no threads, clocks or I/O.
+ * the group. A leader that is to be removed or demoted first tries to transfer the leadership to a voter that stays,
+ * because two departing voters could otherwise pass it back and forth forever. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class GroupLeader {

@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
  * Ensures that a dead session expires however often the leader changes. A new leader normally restarts every session's
  * time to live, so frequent elections could keep a dead session open forever. To prevent that, the log <em>marks</em>
  * sessions that send no keepalives, and records the time that they have left ({@link UnconfirmedSessions}). Keepalives
- * of unmarked sessions don't have to wait for the log:
+ * of unmarked sessions normally don't have to wait for the log:
  *
  * <ol>
- * <li>A new leader answers a session's first keepalive immediately, and <em>reports</em> it to the log afterwards, in a
- *     {@link ConfirmSessions} command.
+ * <li>A new leader answers an unmarked session's first keepalive immediately, and <em>reports</em> it to the log
+ *     afterwards, in a {@link ConfirmSessions} command.
  * <li>When no leader has heard from a session for half of its time to live, the leader marks the silent sessions, at
  *     most once per term. {@link AgeSessions} marks all sessions, and the commands right after it <em>exempt</em> those
  *     that aren't silent, which removes their marks again.
@@ -69,8 +69,8 @@ final class SessionConfirmations {
     private final int batchChars;
 
     /**
-     * The sessions from which this leader has received a keepalive, each with the earliest time at which it may be
-     * reported again. Never iterated.
+     * The sessions that were marked or silent when this leader received a keepalive from them, each with the earliest
+     * time at which it may be reported again. Never iterated.
      */
     private final Map<String, Long> heard = new HashMap<>();
 
@@ -300,9 +300,9 @@ final class SessionConfirmations {
 
     /**
      * Creates the command that marks the sessions. Its {@code overlapMillis} is added to their remaining time, because
-     * a leader may still be answering keepalives when another node applies the command. That can be an earlier leader,
-     * or this one if its successor was elected early and commits the command. Such a leader loses its quorum within an
-     * election timeout.
+     * a replaced leader that hasn't applied the marks may go on answering keepalives until it notices that it has lost
+     * its majority. The overlap lasts until no earlier leader can answer any more. It is at least an election timeout,
+     * because this leader may itself be replaced before it has applied the command.
      */
     private AgeSessions aging(ReplicatedState state, long now) {
         long passedMillis = agedTerm == 0 ? 0 : Math.max(0, now - agedNanos) / NANOS_PER_MILLI;

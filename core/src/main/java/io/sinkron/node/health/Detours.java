@@ -26,8 +26,8 @@ public final class Detours {
     private static final long SILENCE_NANOS = Duration.ofSeconds(2).toNanos();
 
     /**
-     * How long a link may take to come up after a member has started, before a detour is used. The transport reconnects
-     * within 2 s, and a pulse must then travel in each direction.
+     * How long a link may take to come up after a member has started, before a detour is used. The transport needs time
+     * to reconnect, and a pulse must then travel in each direction.
      */
     private static final long CONNECT_NANOS = Duration.ofSeconds(5).toNanos();
 

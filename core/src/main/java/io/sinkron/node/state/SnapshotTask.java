@@ -14,8 +14,8 @@ public sealed interface SnapshotTask {
     long index();
 
     /**
-     * Writes the next step of a snapshot, either the leader's or this node's own. Its result is a
-     * {@link SnapshotResult.Written}.
+     * Performs the next step in writing or discarding a snapshot, either the leader's or this node's own. Its result,
+     * if it has one, is a {@link SnapshotResult.Written}.
      */
     record Step(SnapshotStep step) implements SnapshotTask {
         @Override

@@ -119,9 +119,9 @@ public final class StateBudget {
     }
 
     /**
-     * Returns how many bytes of loaded cache values are not counted towards {@link #dataBytes}, because they can be
-     * evicted to make room. A heap can take that excess briefly, but a disk may not, so this is 0 if a disk sets the
-     * budget.
+     * Returns the most bytes of loaded cache values (those that a cache loader has produced) that are not counted
+     * towards {@link #dataBytes}, because they can be evicted to make room. A heap can take that excess briefly, but a
+     * disk may not, so this is 0 if a disk sets the budget.
      */
     long overdraftBytes() {
         return diskBytes < heapBytes ? 0 : heapBytes / OVERDRAFT_PART;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public interface StateSink {
-    /** A sink that ignores everything, for log entries that are applied a second time. */
+    /** A sink that ignores everything, for replaying a log outside a running node, as in a recovery. */
     StateSink NOBODY = new StateSink() {
         @Override
         public void answered(CommandId id, Answer answer) {}

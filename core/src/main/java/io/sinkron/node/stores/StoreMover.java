@@ -42,8 +42,9 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>The <em>fence</em> makes a store refuse late writes from earlier views, so the old store doesn't change while it
  * is copied. Each value keeps its version, and an old value never replaces a newer one, so a deposed leader that
- * continues to copy does no harm. For the same reason, nothing is removed from the external store. A deleted value gets
- * a tombstone instead, whose version is below that of any write that a node may still have to save.
+ * continues to copy does no harm. For the same reason, a leftover key isn't physically removed from the external store.
+ * It gets a tombstone (a record of its deletion) instead, whose version is below that of any write that a node may
+ * still have to save.
  */
 @NullMarked
 public final class StoreMover {
@@ -67,10 +68,13 @@ public final class StoreMover {
 
     private long lastAsked;
 
-    /** The last request or proposal, which {@link #ready} repeats if it has failed. */
+    /**
+     * The last request or proposal. During a move of main memory, {@link #ready} runs it again whenever no answer is
+     * awaited.
+     */
     private Runnable step = () -> {};
 
-    /** The external store's epoch for which a {@link PassEpoch} was last proposed. See {@link #fenced}. */
+    /** The store's epoch that {@link #fenced} last proposed to exceed, with a {@link PassEpoch} command. */
     private long passed;
 
     public StoreMover(Stores stores, LeaderDuties duties, Proposer proposer) {

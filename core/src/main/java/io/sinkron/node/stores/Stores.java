@@ -47,8 +47,8 @@ import org.jspecify.annotations.NullMarked;
  * <em>view</em>, the list of serving members, which is numbered by its <em>epoch</em>. Callers get the same answers
  * from both places.
  *
- * <p>In the log, a request that changes nothing is answered from this node's own state, at an index that {@link Reads}
- * has confirmed. Every other request becomes a command:
+ * <p>In the log, a read of a queue or a key is answered from this node's own state, at an index that {@link Reads} has
+ * confirmed. A request that changes the state becomes a command:
  *
  * <pre>
  *   would it change this node's state now?  ──yes─────────────▶ log
@@ -133,7 +133,7 @@ public final class Stores {
     }
 
     /**
-     * Whether this store is being moved to or from the external store. Its service holds back its operations meanwhile.
+     * Whether this store is being moved to or from the external store. Its service holds back new operations meanwhile.
      */
     boolean isMoving(Setting place) {
         return move.isPresent() && move.get().place() == place;

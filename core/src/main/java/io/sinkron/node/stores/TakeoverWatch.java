@@ -35,8 +35,8 @@ final class TakeoverWatch {
     private boolean isSurvivor;
 
     /**
-     * The warning about lost writes. It is carried over to later views until one of them includes this node or has a
-     * majority of owners.
+     * The warning about lost writes. It is carried over to later views until one of them includes this node, or has
+     * most voters as its owners.
      */
     private @Nullable Finding untold;
 
