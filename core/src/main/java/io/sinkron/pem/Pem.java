@@ -25,8 +25,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The content of a PEM file (RFC 7468), in any encoding and with any line ends. Text around the blocks is ignored.
- * Errors name the file and the cause, never the content. Immutable.
+ * The content of a PEM file (RFC 7468), in an ASCII-compatible encoding or UTF-16, and with any line ends. Text around
+ * the blocks is ignored. Errors name the file and the cause, never the content. Immutable.
  */
 @NullMarked
 public final class Pem {
@@ -105,7 +105,7 @@ public final class Pem {
     }
 
     /**
-     * Returns the certificates as a chain that begins with the leaf certificate.
+     * Returns the certificates as a chain, in the order of the file. The first one is taken to be the leaf.
      *
      * @throws GeneralSecurityException if there is no certificate, one is damaged, or the leaf has expired
      */

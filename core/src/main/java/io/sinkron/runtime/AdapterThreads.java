@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Watches the threads without which a transport or store can't work, such as Netty's event loops. Nothing replaces such
- * a thread when an {@link Error} has ended it. The adapter then lists the finding {@code node-stopped}, and the node
- * that reads this finding stops. The threads also count as {@link ServingThreads}. Thread-safe.
+ * a thread when an {@link Error} has ended it. The transport or store (the <em>adapter</em>) then lists the finding
+ * {@code node-stopped}, and the node that reads this finding stops. The threads are also marked as
+ * {@link ServingThreads}, so that logging never blocks them. Thread-safe.
  */
 @NullMarked
 public final class AdapterThreads {

@@ -28,8 +28,8 @@ final class ClockGap {
     private static final long NEAR_MILLIS = Duration.ofSeconds(5).toMillis();
 
     /**
-     * How much the gap may change before it is saved again. Every cold start takes longer than this, so an unsaved
-     * change can't make cluster time go back.
+     * How much the gap may change before it is saved again. A cold start is assumed to take longer than this, so that
+     * an unsaved change doesn't make cluster time go back.
      */
     private static final long STEP_MILLIS = 500;
 

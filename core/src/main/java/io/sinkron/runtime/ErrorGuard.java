@@ -23,7 +23,8 @@ final class ErrorGuard {
     private static volatile Object room = "";
 
     static {
-        // The JVM allocates when it first resolves a class or a string constant, so each path runs once in advance.
+        // The JVM allocates when it first resolves a class or a string constant, so run this class's code once in
+        // advance, while the heap has room.
         new ErrorGuard().check(new RuntimeException(new OutOfMemoryError("")));
         LockSupport.parkNanos(0);
     }
@@ -35,7 +36,7 @@ final class ErrorGuard {
         stop = step;
     }
 
-    /** Wraps code so that its failure is checked, and then thrown on. */
+    /** Wraps code so that anything it throws is passed to {@link #check}, and then rethrown. */
     Runnable guarded(Runnable code) {
         return () -> {
             try {
@@ -47,7 +48,10 @@ final class ErrorGuard {
         };
     }
 
-    /** Stops the node if a failure is an error, or wraps one as a failed future does. The thread limit is survivable. */
+    /**
+     * Stops the node if a failure is an {@link Error} or has one as its direct cause. The {@link OutOfMemoryError} of a
+     * thread that can't be started is ignored, because the start can be retried.
+     */
     void check(Throwable failure) {
         Throwable cause = failure instanceof Error ? failure : failure.getCause();
         if (cause instanceof Error && (isOutOfMemory(cause) || !(cause instanceof OutOfMemoryError))) {

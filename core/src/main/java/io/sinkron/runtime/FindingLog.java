@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Logs the changes in a node's list of findings: one line when a finding appears, and one when it disappears. A normal
- * start, stop or election logs nothing. Thread-safe.
+ * Logs the changes in a node's list of findings: one line when a finding appears, and one when it disappears. Findings
+ * that are normal during a start or a short election are left out. Thread-safe.
  */
 @NullMarked
 final class FindingLog {
@@ -27,8 +27,8 @@ final class FindingLog {
     static final long GRACE_NANOS = Duration.ofSeconds(5).toNanos();
 
     /**
-     * The findings that occur during every start. They are not logged until the node has been ready once, because the
-     * node logs the progress of its start separately.
+     * The findings that are normal while a node starts. They are not logged until the node has been ready once, because
+     * the node logs the progress of its start separately.
      */
     private static final Set<String> OF_START =
             codes(FindingCode.NOT_JOINED, FindingCode.NO_LEADER, FindingCode.NO_LEASE, FindingCode.NO_MEMBER);
@@ -86,7 +86,8 @@ final class FindingLog {
                 holds(finding, now);
             }
         }
-        // A node that is cut off can't tell whether the cluster's other troubles are over.
+        // A node that is cut off can't tell whether the cluster's other problems are over, so it doesn't log their end
+        // until it has contact again.
         boolean isCutOff = hasServed && findings.stream().anyMatch(finding -> CUT_OFF.contains(finding.code()));
         seen.entrySet()
                 .removeIf(entry -> !present.contains(entry.getKey())

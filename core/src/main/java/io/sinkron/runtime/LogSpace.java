@@ -26,7 +26,7 @@ public sealed interface LogSpace {
     /** A volatile log and its snapshots may use the maximum heap size divided by this number. */
     int VOLATILE_HEAP_PART = 2;
 
-    /** A snapshot is taken at the latest when the log has grown by the available space divided by this number. */
+    /** {@link NodeLimits#snapshotAfterBytes} is lowered to at most the available space divided by this number. */
     int SNAPSHOT_PART = 8;
 
     /**

@@ -18,7 +18,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The interface through which the lock and queue services use their node: they make calls, and receive answers and
- * events. Only data passes through it, so the node could be in another process.
+ * events.
  *
  * <p>Answers, and notices of lost locks and sessions, are delivered by one library thread at a time, in the order of
  * the log. Their callbacks must neither block nor run application code. Thread-safe.

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class Signal {
-    /** Null while no thread waits. */
+    /** The future that the next {@link #wakeAll} completes; null until {@link #next()} creates it. */
     private @Nullable CompletableFuture<Void> next;
 
     /** Creates a signal that no thread waits for. */

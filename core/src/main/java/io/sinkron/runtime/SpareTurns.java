@@ -46,8 +46,8 @@ final class SpareTurns {
     }
 
     /**
-     * Returns whether a share may start another query. A share that no other share competes with always may, because
-     * its own size already limits it.
+     * Returns whether a share may start another query. A share that has had no competition for {@link #ASKING_NANOS}
+     * always may, because its own size already limits it.
      */
     synchronized boolean hasTurn(String share, long now) {
         int own = 0;

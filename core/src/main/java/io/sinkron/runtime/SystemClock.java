@@ -23,12 +23,15 @@ public final class SystemClock {
 
     private SystemClock() {}
 
-    /** Returns the time in nanoseconds since an arbitrary origin. A call takes about 50 ns. Thread-safe. */
+    /** Returns the time in nanoseconds since an arbitrary origin. Thread-safe. */
     public static long nanos() {
         return CLOCK.nanos();
     }
 
-    /** Returns {@link #nanos} or a time up to 1 ms later, at half the cost. Thread-safe. */
+    /**
+     * Returns {@link #nanos} or a time up to 1 ms later. It is cheaper, because it usually reads one clock instead of
+     * two. Thread-safe.
+     */
     public static long nanosRoundedUp() {
         return CLOCK.nanosRoundedUp();
     }

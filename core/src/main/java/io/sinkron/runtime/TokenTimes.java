@@ -6,8 +6,8 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Estimates when a fencing token was issued, for the metric of how long locks are held. Tokens increase over time, so a
  * limited number of samples (token and time) gives the approximate age of any token, whichever node acquired the lock.
- * No record of each held lock is needed. Older samples are thinned out, which causes an error of at most a fiftieth of
- * the age.
+ * No record of each held lock is needed. Older samples are thinned out, which causes an error of up to about a fiftieth
+ * of the age.
  */
 @NullMarked
 final class TokenTimes {

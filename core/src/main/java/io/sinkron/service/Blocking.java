@@ -60,7 +60,8 @@ public final class Blocking {
      *
      * @param call returns the future of an {@link Operation}, a stage derived from that future, or a future that is
      *     done
-     * @throws IllegalStateException on a node's own thread, where waiting would stop the node: the call isn't made
+     * @throws IllegalStateException on a node's event loop thread, where waiting would stop the node: the call isn't
+     *     made
      * @throws SinkronException if the call fails
      * @throws CancelledException if the thread is interrupted; the call is cancelled and the interrupt flag stays set
      */

@@ -22,8 +22,8 @@ final class CallBudget {
 
     /**
      * The maximum number of open calls per service. The number is limited because the node's thread has to create
-     * exceptions for every call that times out. It is higher than the node's mailbox capacity plus any service's own
-     * limit.
+     * exceptions for every call that times out. It is high enough that the limits inside the node normally refuse a
+     * call first.
      */
     static final int MAX_CALLS = 170_000;
 

@@ -17,9 +17,10 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes this node out of its cluster for good, in two changes of the members. It first becomes a learner. The leader may
- * refuse that, and the node then serves as before. Afterwards no majority depends on the node, whatever becomes of the
- * second change, its removal. Thread-safe.
+ * Takes this node out of its cluster for good, in two membership changes. The first makes it a learner (a non-voting
+ * member). If the leader refuses that, the node serves as before. Once it is a learner, no majority depends on it, even
+ * if the second change, its removal, fails. The <em>patience</em> is how long the caller is willing to wait.
+ * Thread-safe.
  */
 @NullMarked
 public final class Departure {
@@ -56,7 +57,10 @@ public final class Departure {
         return patience.minusNanos(Math.min(patience.toNanos(), platform.nanos() - began));
     }
 
-    /** Removes this node. It stops in any case, so only {@link #checkLeft} reports a failure. */
+    /**
+     * Removes this node from the cluster. The node must stop even if the removal fails, so a failure is not thrown here
+     * but reported later by {@link #checkLeft}.
+     */
     public void remove(Duration patience) {
         try {
             if (!hasLeft()) {
@@ -85,7 +89,7 @@ public final class Departure {
         return isRemoved || cluster.status().memberState() == MemberState.REMOVED;
     }
 
-    /** Makes a change, after any other one that is under way. Like the stop, it ignores interrupts. */
+    /** Makes a membership change, and retries it while another change is in progress. Interrupts don't end the wait. */
     private void change(MembershipChange change, Duration patience) {
         long end = platform.nanos() + patience.toNanos();
         while (true) {

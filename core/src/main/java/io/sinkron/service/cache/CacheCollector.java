@@ -44,8 +44,8 @@ import org.jspecify.annotations.NullMarked;
  * <ul>
  * <li>The leader searches in every new membership view, because a node may have stopped during a sweep, and at every
  *   new feature level.
- * <li>A node searches if it has too many sweeps, if one fails, and an hour after a sweep. No call lasts that long, so
- *   by then the last write of an old generation has arrived.
+ * <li>A node searches if it has too many sweeps, if one fails, and an hour after a sweep, to find the entries of an old
+ *   generation that were written late.
  * <li>A member searches on behalf of a client, and when it loses a client that has ended a generation.
  * </ul>
  *
@@ -56,8 +56,8 @@ final class CacheCollector {
     private static final Log LOG = Log.of(CacheCollector.class);
 
     /**
-     * The time between two checks for a due search, and between the two passes of a sweep. It is long enough for all
-     * nodes to write their modified entries back to main memory.
+     * The time between two checks for a due search, and between the two passes of a sweep. It is normally long enough
+     * for all nodes to write their modified entries back to main memory.
      */
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(2);
 
