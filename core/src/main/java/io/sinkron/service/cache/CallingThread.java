@@ -109,7 +109,8 @@ final class CallingThread {
                 }
                 next = change.next();
             }
-            // A StackOverflowError on this thread can break off the step that would have called end().
+            // Wait only until the deadline, because end() may never be called: a StackOverflowError on this thread can
+            // abort the step that would have called it.
             Platform platform = callbacks.platform();
             if (!platform.await(next, deadlineNanos - platform.nanos())) {
                 return null;

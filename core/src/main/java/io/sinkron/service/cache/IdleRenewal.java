@@ -16,7 +16,8 @@ import org.jspecify.annotations.NullMarked;
  * Implements {@code maxIdle} by extending the expiry of entries that are read. An entry is stored with a lifetime of
  * 1.5 times {@code maxIdle}, and a read that finds less than {@code maxIdle} left writes the same value again. An entry
  * therefore lives for at least {@code maxIdle} after each read, and costs at most one write per half of
- * {@code maxIdle}, however often it is read. This node renews an entry only once at a time. Thread-safe.
+ * {@code maxIdle}, however often it is read. Its time to live, if it has one, is never exceeded. This node runs at most
+ * one renewal of an entry at a time. Thread-safe.
  */
 @NullMarked
 final class IdleRenewal<K, V> {

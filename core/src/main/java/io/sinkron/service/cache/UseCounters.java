@@ -13,7 +13,10 @@ import org.jspecify.annotations.NullMarked;
 final class UseCounters {
     private static final Log LOG = Log.of(UseCounters.class);
 
-    /** Reads that this node has answered from its local copy. */
+    /**
+     * Reads that this node has answered from its local copy, apart from those that reused an already decoded value. The
+     * node's table of copies counts those.
+     */
     final LongAdder localHits = new LongAdder();
 
     /** Reads that have found a value, but not in a local copy. */

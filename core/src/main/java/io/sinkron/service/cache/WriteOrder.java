@@ -50,9 +50,12 @@ final class WriteOrder {
         final Set<Operation<?>> flying = new HashSet<>(2);
         /** The generation of the writes in flight; unknown once one of them has been refused. */
         long generation;
-        /** The {@linkplain Guarded#series series} of the writes in flight. */
+        /**
+         * A number that the writes in flight share, so that the node refuses the rest of them once it has refused one.
+         * See {@link Guarded#series}.
+         */
         long series;
-        /** The latest deadline of the writes. */
+        /** The latest deadline among the writes that have entered this lane. */
         long untilNanos;
         /** Whether a thread is giving the waiting writes to the node. */
         boolean isAdvancing;
@@ -219,8 +222,8 @@ final class WriteOrder {
     }
 
     /**
-     * Stops counting a call as in flight, so that the key's later writes don't wait for it. Called when the call has
-     * ended, or has started a function that may be slow.
+     * Stops counting a call as in flight, so that the key's later writes don't wait for it. Called when its write has
+     * been answered or has failed, or when it starts the application's compute function, which may be slow.
      */
     void release(Operation<?> call, Bytes key) {
         synchronized (this) {

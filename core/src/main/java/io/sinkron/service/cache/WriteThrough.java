@@ -51,7 +51,10 @@ final class WriteThrough<K, V> {
 
     private static final Duration CLAIM_MARGIN = Duration.ofSeconds(2);
 
-    /** How often a removal retries its claim after a load or a clear got in the way, before it proceeds without one. */
+    /**
+     * How many times a removal retries its claim after a load or a clear has prevented it. It then calls the writer
+     * without a claim.
+     */
     private static final int MAX_ROUNDS = 16;
 
     private final CacheParts<K, V> parts;
