@@ -8,7 +8,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public interface JobFindings {
-    /** Reports that the job of this lock has failed for a tick. */
+    /** Reports that the job of this lock has failed. The tick is the number that identifies the failed run. */
     void jobFailed(long tick, String cause);
 
     /** Resolves the {@code job-failed} finding of this lock's job, if there is one. */

@@ -13,8 +13,9 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The rules for scheduled jobs that the node's timers share with the Spring starter. A <em>tick</em> identifies one run
- * of a job by its scheduled time. The cluster grants each tick once, and refuses ticks before the job's last one.
+ * The rules for scheduled jobs that the node's timers share with Sinkron's Spring Boot starter. A <em>tick</em>
+ * identifies one run of a job by its scheduled time. The cluster records each job's last tick, and refuses that tick
+ * and all earlier ones.
  */
 @NullMarked
 public final class JobRules {
@@ -47,8 +48,9 @@ public final class JobRules {
     }
 
     /**
-     * Returns the median of the members' wall clocks (the later one, if there are two), or empty if a clock is unknown.
-     * Cluster time is no substitute, because it may lag behind all wall clocks.
+     * Returns the median of the members' wall clocks (with an even number of members, the later of the two middle
+     * values), or empty if a clock is unknown. Cluster time is no substitute, because it may lag behind all wall
+     * clocks.
      */
     private static Optional<Instant> membersTime(NodeStatus status, long ownMillis) {
         List<Member> members = status.view().members();

@@ -1,2 +1,2 @@
-/** The rules of scheduled jobs that the node's timers share with the Spring starter. */
+/** The rules and the recording of scheduled jobs, which the node's timers share with Sinkron's Spring Boot starter. */
 package io.sinkron.service.job;

@@ -49,8 +49,8 @@ final class Claims {
     }
 
     /**
-     * Counts a request as open until {@link #remove}. A request with a minimum hold time or a tick must not be re-entrant,
-     * so it gets an owner of its own if its owner has a claim on the lock.
+     * Counts a request as open until {@link #remove}. A request with a minimum hold time, or for the run of a job, must
+     * not be re-entrant. If its owner already has a claim on the lock, it therefore gets a new owner.
      *
      * @return the request with its final owner
      */

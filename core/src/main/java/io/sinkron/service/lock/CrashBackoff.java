@@ -17,8 +17,9 @@ import org.jspecify.annotations.NullMarked;
  * and a newly started timer catches up on a tick that is still unfinished. Without a delay, a job that kills its
  * process would do so again immediately after each restart.
  *
- * <p>Each run increments a counter in the cluster before it begins, and deletes the counter when it returns or throws.
- * The count that a timer finds while it holds the job's lock is therefore the number of runs that have crashed.
+ * <p>Each catch-up run increments a counter in the cluster before it begins, and deletes the counter when it returns or
+ * throws. The count that a timer finds while it holds the job's lock is therefore the number of catch-up runs of this
+ * tick that have crashed in a row.
  */
 @NullMarked
 final class CrashBackoff {

@@ -18,9 +18,15 @@ interface Grant extends LockHandle {
     /** Sets the check that {@link #isStopRequested} uses, for a lock under which a job runs. */
     void stopWhen(BooleanSupplier isRequested);
 
-    /** Releases the lock as if it had never been granted. */
+    /**
+     * Undoes a grant that the caller won't use. Unlike {@link #close}, this also cancels the grant's minimum hold time.
+     * If the lock was granted for a run of a job, that run can be requested again.
+     */
     void revoke();
 
-    /** Returns a future that completes at the lock's loss, on a thread of the library. */
+    /**
+     * Returns a future that completes when the lock is lost. Its dependent actions may run on the library's own
+     * threads, so they must not block.
+     */
     CompletableFuture<Void> whenLost();
 }

@@ -42,7 +42,7 @@ final class LossNotice {
         var unused = run(action);
     }
 
-    /** Returns a future that completes at the loss, on a thread of the library. */
+    /** Returns a future that completes at the loss, on the thread that calls {@link #tell}. */
     CompletableFuture<Void> whenLost() {
         return lost;
     }

@@ -32,7 +32,8 @@ final class SkippedJobs {
     private static final int TICKS_TO_FAIL = 3;
 
     /**
-     * Refusals must span more than this time to count, because a timer fires its old ticks in a burst after a pause.
+     * A job isn't considered stuck until its refusals span more than this time, because a timer may fire its old ticks
+     * in a burst after a pause.
      */
     private static final long BURST_NANOS = Duration.ofSeconds(1).toNanos();
 

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class Turn {
-    /** How long a turn waits before it reads its lock. Turns up to this length are never ended early. */
+    /** How long a turn waits before it reads its lock. A waiter never ends a turn of up to this length early. */
     public static final Duration LOOK_AFTER = Duration.ofSeconds(1);
 
     private static final long LOOK_MILLIS = LOOK_AFTER.toMillis();

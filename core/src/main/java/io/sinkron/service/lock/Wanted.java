@@ -25,12 +25,13 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param requests one lock, or several to be acquired atomically; the owner, wait, label and deadlock policy of the
  *     first apply to all
- * @param isForAll whether the request came from {@code lockAll}, even if it names only one lock
+ * @param isForAll whether the request is for a list of locks, as with {@code lockAll}, even if the list has only one
  * @param permits the number of permits if the lock is a semaphore; 0 for an ordinary lock
  * @param askedWait the wait that the caller asked for; the first request's {@code maxWait} is what remains of it
  * @param tick the number that identifies a job's run, for {@code runOnce} and {@code runUntilDone}; otherwise empty
  * @param isUntilDone whether the tick is used up only when its job has returned
- * @param isEssential as in {@link Call.Replicate}
+ * @param isEssential whether the request must not be held back when the node is overloaded, because a job would miss
+ *     its run
  */
 @NullMarked
 record Wanted(
