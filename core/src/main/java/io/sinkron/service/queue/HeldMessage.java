@@ -6,8 +6,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A message that a subscription has received, with its deadlines on this node's clock. Each deadline is measured from
- * when the receive or extension was sent, so it passes here before it passes in the queue's store. Thread-safe.
+ * A message that a subscription has received, with its deadlines on this node's clock. Its visibility timeout and its
+ * time to live are measured from when the receive or extension was sent, so they expire here before they expire in the
+ * queue's store. Thread-safe.
  *
  * <p>A <em>suspect</em> is a message that may have crashed an earlier consumer. A <em>lost</em> delivery is one that
  * ended without an ack or a reported failure.
@@ -23,7 +24,10 @@ final class HeldMessage<T> {
     /** How long a message may wait for a handler. */
     static final long HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Leaves a tenth of the visibility for clock drift, and for an interrupted handler to stop. */
+    /**
+     * The part of {@link #VISIBILITY} on which the consumer relies. The last tenth is a margin for clock drift, and for
+     * an interrupted handler to stop.
+     */
     private static final long SAFE_NANOS = VISIBILITY.toNanos() / 10 * 9;
 
     private static final long FIRST_ALONE_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -89,9 +93,9 @@ final class HeldMessage<T> {
     }
 
     /**
-     * Returns how long no other handler may start while this suspect is handled, so that a crash can be attributed to
-     * it. The time is short at first, because most suspects are harmless. It triples with each lost delivery, so that
-     * it eventually covers a crash that happens late in the handler.
+     * Returns the longest time for which the consumer receives no other messages while it handles this suspect, so that
+     * a crash can be attributed to it. The time is short at first, because most suspects are harmless. It triples with
+     * each lost delivery, so that it eventually covers a crash that happens late in the handler.
      */
     long aloneNanos() {
         long nanos = FIRST_ALONE_NANOS;

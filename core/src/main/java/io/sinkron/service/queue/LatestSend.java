@@ -44,7 +44,7 @@ import org.jspecify.annotations.NullMarked;
  * <li>It cancels the message with the lower ticket, which may be its own.
  * </ol>
  *
- * <p>A message is therefore cancelled only in favour of a stored message whose call began later. Without tickets, a
+ * <p>A message is therefore cancelled only in favour of a stored message with a higher ticket. Without tickets, a
  * sender that pauses after its message was handled would cancel a newer one. If any step other than the send fails,
  * both messages may be delivered.
  */
@@ -94,7 +94,10 @@ final class LatestSend {
         }
     }
 
-    /** @param message the message to send, whose group is the key and whose delay is the quiet time */
+    /**
+     * @param message the message to send. Its group is the key, and its delay is the time for which it waits for a
+     *     later call to replace it
+     */
     LatestSend(Calls calls, String queue, NewMessage message, Operation<String> call) {
         this.calls = calls;
         this.queue = queue;
@@ -105,8 +108,8 @@ final class LatestSend {
     }
 
     /**
-     * Gets a ticket from the queue's owner, and sends the message so that the store replaces the key's earlier one. The
-     * future completes with the answer to the last request, even if that is a refusal.
+     * Gets a ticket from the member that serves the queue, and sends the message so that the store replaces the key's
+     * earlier one. The future completes with the answer to the last request, even if that is a refusal.
      */
     CompletableFuture<Answer> asVersion(TicketOrder order) {
         return call.holding(ServiceKind.QUEUES, message.sizeBytes(), () -> drawAndSend(order));

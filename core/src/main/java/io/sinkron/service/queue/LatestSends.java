@@ -41,7 +41,8 @@ final class LatestSends {
     /**
      * Starts a send, and returns its operation, which ends with the message's id.
      *
-     * @param message a message whose group is the key, and whose delay is the quiet time
+     * @param message the message to send. Its group is the key, and its delay is the time for which it waits for a
+     *     later call to replace it
      */
     Operation<String> send(String queue, NewMessage message, Duration timeout) {
         Operation<String> call = calls.<String>begin(timeout).about(CallSubject.send(queue));

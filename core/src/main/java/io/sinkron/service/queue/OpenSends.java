@@ -17,7 +17,7 @@ public final class OpenSends {
     private final AtomicInteger unconfirmed = new AtomicInteger();
     private volatile boolean isStopping;
 
-    /** Follows a send, and returns the application's side of it. */
+    /** Tracks a send, unless the node is already stopping, and returns the future that the application gets for it. */
     <T> CompletableFuture<T> future(Operation<T> send) {
         CompletableFuture<T> future = send.future();
         if (!isStopping) {
@@ -30,7 +30,10 @@ public final class OpenSends {
         return future;
     }
 
-    /** A cancelled send, or one that its queue refuses, would have failed at a running node too. */
+    /**
+     * Whether the node's stop may have caused this failure. A send that was cancelled, or that its queue has refused,
+     * would have failed at a running node too.
+     */
     private static boolean isOutage(Throwable failure) {
         return failure instanceof UnavailableException || failure instanceof IndeterminateException;
     }

@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
  * Receives messages for a subscription that has a rate limit. Each message needs a <em>permit</em>. A consumer gets a
  * batch of permits with each {@link Turn}, an exclusive time slot at the queue's rate lock that lasts as long as the
  * rate takes to earn those permits. A lock suits this better than a counter in a cache: its waiters are woken in order,
- * and a full cluster keeps a reserve for locks, so its backlog can still be drained.
+ * and a cluster whose memory is full keeps a reserve for locks, so the queue's backlog can still be drained.
  *
- * <p>A consumer receives only while it has permits, so it always gets the queue's first message. An idle consumer
- * <em>watches</em> the queue without taking a message, and requests a turn when a message is ready. Permits expire
- * quickly, because consumers could otherwise save them up and exceed the rate in one burst.
+ * <p>A consumer gets its permits before it receives, so that no message waits for a permit while later ones overtake
+ * it. An idle consumer <em>watches</em> the queue without taking a message, and requests a turn when a message is
+ * ready. Permits expire quickly, because consumers could otherwise save them up and exceed the rate in one burst.
  *
  * <p>Only one receive runs at a time, and the chain of futures orders the accesses to the fields.
  */
@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 final class Pacer {
     /**
      * A turn brings at most the permits that the rate earns in this time (but at least one), so that a high rate needs
-     * few lock commands. This is also the longest time for which permits stay valid.
+     * few lock commands. Permits also stay valid for at most this time, apart from the allowance for
+     * {@link #roundTripNanos}.
      */
     private static final long BATCH_MILLIS = 100;
 
@@ -58,8 +59,8 @@ final class Pacer {
     private int spent;
 
     /**
-     * How long the last receive after a turn took. Permits are extended by it, because a consumer on a slow link would
-     * otherwise never get a message before its permits expire.
+     * How long the last receive after a turn took. Messages may arrive up to twice this time after their permits have
+     * expired, because a consumer on a slow link would otherwise never get one in time.
      */
     private long roundTripNanos;
 

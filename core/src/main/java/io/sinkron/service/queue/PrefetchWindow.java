@@ -33,7 +33,7 @@ final class PrefetchWindow {
     /** An upper bound on the window, which grows with each message handled since the last {@link #reset}. */
     private int earned;
 
-    /** @param prefetch the upper bound */
+    /** @param prefetch the consumer's configured maximum of prefetched messages */
     PrefetchWindow(int prefetch) {
         this.prefetch = prefetch;
     }

@@ -60,7 +60,11 @@ final class Reservation {
         return this;
     }
 
-    /** Sets the action that ends the current step's wait. It runs immediately if this receive is already withdrawn. */
+    /**
+     * Sets the action that {@link #withdraw} runs to end the current wait. A receive with a rate limit can wait in
+     * several steps, each of which sets its own action. The action runs immediately if this receive is already
+     * withdrawn.
+     */
     void onWithdrawal(Runnable step) {
         boolean isDue;
         synchronized (this) {
@@ -72,7 +76,7 @@ final class Reservation {
         }
     }
 
-    /** Ends the wait of the present step and of all later ones. */
+    /** Ends the current wait of this receive, and any that it begins later. */
     void withdraw() {
         Runnable step;
         synchronized (this) {

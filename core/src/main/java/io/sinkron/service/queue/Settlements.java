@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * <em>Settles</em> the deliveries of one subscription, which means that it acknowledges them or returns their messages
  * to the queue. Acknowledgements are batched: while one call is in flight, the next batch is collected. A call that
- * fails temporarily is retried until its messages' visibility timeouts expire, and is then logged. Never blocks.
- * Thread-safe.
+ * fails temporarily is retried until its messages' visibility timeouts expire. A warning is logged if the queue fails
+ * to record a handler's result. Never blocks. Thread-safe.
  */
 @NullMarked
 final class Settlements {
@@ -70,7 +70,10 @@ final class Settlements {
         blocksAGroup |= message.message().group().isPresent();
     }
 
-    /** Whether a message that awaits {@link #acknowledge} may belong to a group, and so block that group's next one. */
+    /**
+     * Whether a message that awaits {@link #acknowledge} may belong to a message group. The queue doesn't deliver that
+     * group's next message until the acknowledgement arrives.
+     */
     synchronized boolean blocksAGroup() {
         return blocksAGroup;
     }
@@ -102,7 +105,7 @@ final class Settlements {
         });
     }
 
-    /** Returns a failed message to the queue, with a delay that doubles with each attempt. */
+    /** Returns a failed message to the queue, with a delay that doubles with each attempt, up to a limit. */
     void retry(HeldMessage<?> message, String reason) {
         long longest = options.longestRetryDelay().toMillis();
         long millis = options.firstRetryDelay().toMillis();
@@ -129,7 +132,10 @@ final class Settlements {
         send(new QueueOp.Nack(receipts(messages), delayMillis, false, Queues.cut(reason)), messages, false, then);
     }
 
-    /** Tracks a handler's own call of ack, retry or reject, and repeats the call if it fails. */
+    /**
+     * Tracks a handler's own call of ack, retry or reject, and repeats the call if it fails, unless the call was
+     * refused as invalid.
+     */
     void follow(HeldMessage<?> message, ReceivedMessage.Settlement call) {
         List<HeldMessage<?>> one = List.of(message);
         count(one, 1);

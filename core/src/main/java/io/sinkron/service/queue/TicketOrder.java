@@ -8,9 +8,10 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Keeps the tickets of one process's overlapping {@code sendLatest} calls in the order of those calls. A
- * <em>ticket</em> is a sequence number from the queue's owner, by which the store decides which message of a key is the
- * latest. The requests for tickets can overtake each other when a connection breaks or the queue's owner changes. A key
- * has an entry here only while a call waits for its ticket. Thread-safe.
+ * <em>ticket</em> is a sequence number from the queue's <em>owner</em>, the member that serves the queue, by which the
+ * store decides which message of a key is the latest. The requests for tickets can overtake each other when a
+ * connection breaks or the queue's owner changes. A key has an entry here only while a call waits for its ticket.
+ * Thread-safe.
  */
 @NullMarked
 final class TicketOrder {
@@ -33,8 +34,9 @@ final class TicketOrder {
     }
 
     /**
-     * Returns {@code own}, or a ticket just above {@code earlier} if the two arrived out of order. Only the step is
-     * raised, so the result stays below all tickets that the owner issues later.
+     * Returns {@code own}, or a ticket just above {@code earlier} if the two arrived out of order. Only
+     * {@link VersionTicket#step}, the least significant part of a ticket, is raised, so the result stays below all
+     * tickets that the owner issues later.
      */
     private static VersionTicket behind(VersionTicket earlier, VersionTicket own) {
         return earlier.isAbove(own)
