@@ -26,8 +26,8 @@ public interface Adapter {
 
     /**
      * Returns when the TLS certificates on which this adapter depends expire. The node warns before each expiry, and
-     * publishes it as a metric. The node calls this method when it starts, and then every few seconds on a thread that
-     * may block to read files.
+     * publishes it as a metric. The node calls this method when it starts, and then periodically on a thread that may
+     * block to read files.
      *
      * @return the expiry of each certificate; empty without TLS, which is the default
      */

@@ -40,7 +40,10 @@ public final class BackupFormat {
 
     private BackupFormat() {}
 
-    /** The header of a backup, which consists of all the fields before the state. */
+    /**
+     * The header of a backup, which consists of all the fields before the state. {@link StoredSnapshot} describes most
+     * of them, and {@link ClockGapFile} explains the clock gap.
+     */
     record Head(
             long index,
             long term,

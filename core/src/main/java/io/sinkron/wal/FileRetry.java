@@ -22,8 +22,8 @@ import org.jspecify.annotations.NullMarked;
  * safe, because a refused attempt changes nothing. Thread-safe.
  *
  * <p>Any system refuses to open a file while the process has too many open files. The JDK doesn't report the error's
- * number, and the text depends on the locale. Opening is therefore retried after every failure that has no exception
- * class of its own, unlike a missing file or a missing permission.
+ * number, and the text depends on the locale. Opening is therefore retried after every plain
+ * {@link FileSystemException}, but not after its subclasses, such as those for a missing file or a missing permission.
  *
  * <p>Windows also refuses to rename, replace or delete a file while another program, such as a virus scanner, has it
  * open. Other systems never do, so these operations are retried only on Windows.
@@ -31,8 +31,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class FileRetry {
     /**
-     * The default time limit for retries. It is about as long as a server keeps idle connections open, so their file
-     * descriptors may be freed within this time.
+     * The default time limit for retries. It is long enough for some idle connections to time out, which frees their
+     * file descriptors.
      */
     public static final Duration PATIENCE = Duration.ofSeconds(60);
 

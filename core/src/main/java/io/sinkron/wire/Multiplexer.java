@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * Multiplexes the {@link ClientStream}s over one ordered connection, so that large messages don't delay control
  * messages. Each end of the connection has one instance.
  *
- * <p>While the {@link SendWindow} has room, messages are sent in the order in which they were added. When it is full,
- * control messages are still sent at once, and the other streams get equal shares of the link. Long messages are split
- * into <em>pieces</em>. The other end reassembles them, and acknowledges the bytes that it has read. In
+ * <p>Control messages are sent at once, and so are other short messages while the {@link SendWindow} has room and no
+ * message is waiting. The rest wait in their streams, which get equal shares of the link. Long messages are split into
+ * <em>pieces</em>. The other end reassembles them, and acknowledges the bytes that it has read. In
  * {@link ClientVersion#V1}, all messages are sent whole and in order.
  *
  * <p>This class does no I/O: the TCP transport and the simulator each implement {@link Frames}. Not thread-safe.
@@ -131,7 +131,9 @@ public final class Multiplexer {
         isFinishing = true;
     }
 
-    /** Sends the next frame. Returns false if there is nothing to send, or the window is full. */
+    /**
+     * Sends the next frame. Returns false if there is nothing to send, or if all that is left must wait for the window.
+     */
     public boolean next(Frames out, long now) {
         if (isShared && received - acknowledged >= ACKNOWLEDGE_BYTES) {
             acknowledged = received;
