@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * <li>A <em>read</em> comes first, and runs the calls on the bucket that it finds. If they change nothing, as when the
  *     bucket has no tokens, they are complete. Refused calls therefore don't invalidate the copies that other processes
  *     have cached.
- * <li>A <em>write</em> runs all waiting calls in one {@code compute}. The cluster gives the key to the processes in
- *     turn, so none starves. As long as the calls change the bucket, further writes follow without a read.
+ * <li>A <em>write</em> runs a batch of waiting calls in one {@code compute}. The cluster gives the key to the processes
+ *     in turn, so none starves. As long as the calls change the bucket, further writes follow without a read.
  * </ul>
  *
  * <p>{@code compute} needs the entry's time to live before its function runs, so a write uses the value that the
@@ -48,8 +48,8 @@ final class BucketQueue<K> {
     static final int MAX_CALLS = 65_536;
 
     /**
-     * The maximum number of calls in one step. Their commands take a few milliseconds, while other processes wait for
-     * the key.
+     * The maximum number of calls in one step. It is limited because other processes wait for the key while the
+     * commands run.
      */
     private static final int MAX_BATCH = 1_024;
 

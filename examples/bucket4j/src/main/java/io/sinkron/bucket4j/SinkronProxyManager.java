@@ -51,8 +51,8 @@ import org.jspecify.annotations.Nullable;
  * own tasks should make blocking calls instead of waiting for asynchronous ones.
  *
  * <p>An idle bucket expires 10 s after it is full again; {@link Builder#expirationAfterWrite} changes that. If its last
- * calls were concurrent, it may stay up to four times as long and 1.5 s more, which changes no limit. A bucket that needs
- * more than 30 days to fill stays until {@link #removeProxy} removes it.
+ * calls were concurrent, its time to live may be up to four times as long, plus 1.5 s, which doesn't affect any rate
+ * limit. A bucket that needs more than 30 days to fill stays until {@link #removeProxy} removes it.
  *
  * @param <K> the keys of the buckets
  */

@@ -25,8 +25,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meters whose tags name a member, queue, cache, job or error code. Each {@link #update} registers meters for new
- * tag values, and removes the meters whose subjects no longer exist. Thread-safe.
+ * The meters whose tag values change over time, such as the names of members, queues, caches and jobs. Each
+ * {@link #update} registers meters for new tag values, and removes the meters whose subjects no longer exist.
+ * Thread-safe.
  */
 @NullMarked
 final class TaggedMeters {

@@ -15,8 +15,9 @@ import org.jspecify.annotations.NullMarked;
  * Runs statements on connections that it borrows briefly. Each statement commits on its own, so a process that pauses
  * holds no lock in the database.
  *
- * @param timeoutSeconds the time after which the database cancels a statement; 0 keeps the connection's own timeouts. A
- *     connection that doesn't answer at all is abandoned after one and a half times as long
+ * @param timeoutSeconds the time after which the database cancels a query or update, except in H2; 0 keeps the
+ *     connection's own timeouts. A connection that doesn't answer at all is abandoned after one and a half times as
+ *     long
  */
 @NullMarked
 record Database(DataSource source, int timeoutSeconds) {
@@ -83,7 +84,7 @@ record Database(DataSource source, int timeoutSeconds) {
     }
 
     private void bind(PreparedStatement statement, Dialect dialect, Object[] arguments) throws SQLException {
-        // H2 would keep the timeout for all later users of the connection.
+        // Set no timeout in H2, which would keep it for all later users of the connection.
         if (timeoutSeconds > 0 && dialect != Dialect.H2) {
             statement.setQueryTimeout(timeoutSeconds);
         }
