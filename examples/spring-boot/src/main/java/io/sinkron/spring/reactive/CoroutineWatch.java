@@ -57,7 +57,9 @@ final class CoroutineWatch extends AbstractCoroutineContextElement implements Th
         this.call = call;
     }
 
-    /** Calls the method. The result must get exactly one subscriber. */
+    /**
+     * Calls the method, and keeps the lock until its coroutines have ended. The result needs exactly one subscriber.
+     */
     static Flux<Object> proceed(Invocation method, Hold call) {
         return call.enter() ? new CoroutineWatch(call).watch(method) : Flux.empty();
     }

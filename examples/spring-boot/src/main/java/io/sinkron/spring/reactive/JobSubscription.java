@@ -70,7 +70,7 @@ public final class JobSubscription {
             call.run();
             sink.complete();
         } catch (Throwable failed) {
-            // After a cancel, don't emit the error. The call has already logged it, and Reactor would log it again.
+            // After a cancel, no subscriber would receive the error, and Reactor would log it as dropped.
             if (!sink.isCancelled()) {
                 sink.error(failed);
             }

@@ -136,8 +136,8 @@ public final class LockedSubscription {
                 null,
                 HeldLock.innermost(context).orElse(null));
         if (transaction != null) {
-            // The caller's transaction keeps the lock until it ends. It doesn't keep the turn, which its next call
-            // needs.
+            // The caller's transaction keeps the method's lock until it ends. It doesn't keep the turn, because the
+            // next locked call in that transaction must acquire the turn.
             transaction.keep(lock, grant.hold());
         }
         return lock;

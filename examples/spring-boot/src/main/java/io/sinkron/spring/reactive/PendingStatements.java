@@ -12,7 +12,7 @@ import reactor.core.publisher.Mono;
  * <p>Spring sends the rollback from the thread that cancels. Meanwhile, the connection's event loop may be sending the
  * method's next statement. If that one arrives second, the database auto-commits it, possibly after the lock has been
  * released. A round trip before the rollback prevents this, because the event loop reads the answer only after it has
- * sent the statement. R2DBC is called by reflection, as the starter doesn't depend on it.
+ * sent the statement. R2DBC is called by reflection, because this module doesn't depend on it.
  */
 @NullMarked
 final class PendingStatements {

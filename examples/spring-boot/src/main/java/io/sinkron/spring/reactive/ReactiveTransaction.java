@@ -84,8 +84,8 @@ public final class ReactiveTransaction {
     }
 
     /**
-     * Tells a cache's participant of a write that has begun. A write that begins after the rollback is undone
-     * separately, as soon as it has ended.
+     * Records a cache write that has begun, by applying {@code change} to that cache's {@link Participant}. A write
+     * that begins after the rollback is undone separately, as soon as it has ended.
      */
     @SuppressWarnings("unchecked") // each cache has one class of participants
     public synchronized <P extends Participant> void note(

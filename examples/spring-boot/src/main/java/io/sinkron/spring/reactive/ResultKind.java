@@ -14,7 +14,7 @@ import org.springframework.util.ClassUtils;
 /** How a method reports the end of its work. Loads no class of Reactor or Kotlin. */
 @NullMarked
 public enum ResultKind {
-    /** The method blocks, or has an asynchronous result that the starter doesn't support. */
+    /** The method blocks, or has an asynchronous result that Sinkron's annotations don't support. */
     OTHER,
     FUTURE,
     MONO,
@@ -45,7 +45,8 @@ public enum ResultKind {
     /**
      * Returns the kind of an annotated method.
      *
-     * @throws IllegalArgumentException if the method suspends, and the starter can't follow it to its end
+     * @throws IllegalArgumentException if the method suspends, and either also has an asynchronous result or lacks the
+     *     libraries that are needed to call it
      */
     public static ResultKind checked(Method method) {
         ResultKind kind = of(method);

@@ -10,8 +10,9 @@ import org.springframework.transaction.reactive.TransactionContext;
  * The transactions that an inner one has suspended, for example with {@code REQUIRES_NEW}. They all share one
  * {@link TransactionContext}, in whose resources this object is stored from the first suspension on.
  *
- * <p>After a cancel, Spring rolls them back concurrently. Each then works with whatever connection and synchronizations
- * the context has at that moment, so a suspended transaction may never be told of its end. Thread-safe.
+ * <p>After a cancel, Spring rolls them back concurrently. Each then works with whatever connection and
+ * {@code TransactionSynchronization} callbacks the context has at that moment, so a suspended transaction may never be
+ * told of its end. Thread-safe.
  */
 @NullMarked
 final class Suspensions {

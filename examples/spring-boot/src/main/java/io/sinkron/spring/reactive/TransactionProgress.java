@@ -26,7 +26,8 @@ import reactor.core.publisher.Flux;
 
 /**
  * Tracks whether one of Spring's reactive transactions is committing or rolling back. It observes the transaction's
- * status object, because the callbacks that Spring makes to synchronizations can be wrong.
+ * status object, because Spring can report a wrong outcome to a <em>synchronization</em> (a
+ * {@code TransactionSynchronization} callback that is registered with the transaction).
  *
  * <p>After the cancel of an inner {@code REQUIRES_NEW} call, the outer transaction continues while the inner one rolls
  * back. Each reports its end to the synchronizations that their shared context has at that moment. So a synchronization
@@ -96,11 +97,10 @@ final class TransactionProgress {
     }
 
     /**
-     * Takes responsibility for a transaction that is being suspended, and whose synchronization may therefore miss its
-     * callbacks. The listener then checks the transaction's locks before the commit, and ends it when Spring has ended
-     * it. This method also polls for that end, because Spring skips its listeners too if it finds the context empty.
-     * Spring may then even abandon the transaction, which is certain never to commit once its status has been garbage
-     * collected.
+     * Starts to watch a transaction that is being suspended, and whose synchronization may therefore never be called.
+     * The listener then checks the transaction's locks before the commit, and ends it when Spring has ended it. This
+     * method also polls for that end, because Spring skips its listeners too if it finds the context empty. Spring may
+     * then even abandon the transaction, which is certain never to commit once its status has been garbage collected.
      */
     synchronized void follow(ReactiveTransaction transaction) {
         if (followed == null) {
@@ -124,8 +124,9 @@ final class TransactionProgress {
      * Whether an outcome that was reported to a synchronization must be ignored, because it may belong to a cancelled
      * inner transaction, while this transaction can still commit.
      *
-     * @param transaction the transaction whose synchronization was called. It need not be the followed one, because a
-     *     transaction whose manager is not a bean shares the progress of the transaction around it
+     * @param transaction the transaction whose synchronization was called. It need not be the one that was passed to
+     *     {@link #follow}, because a transaction whose manager is not a bean shares the progress of the transaction
+     *     around it
      */
     boolean doubts(ReactiveTransaction transaction, int outcome) {
         return transaction.equals(followed)

@@ -29,7 +29,7 @@ final class TransactionalCall {
     private enum Caller {
         IN_TRANSACTION,
         WITHOUT_TRANSACTION,
-        /** The result is not one of Reactor's types. */
+        /** The caller was not checked, because the method's result is neither a {@code Mono} nor a {@code Flux}. */
         UNKNOWN
     }
 
@@ -85,8 +85,9 @@ final class TransactionalCall {
 
     /**
      * Marks Spring's transaction context as {@linkplain Suspensions shared} if this call has suspended a transaction,
-     * or if it runs without one and may itself be suspended. This is derived from the propagation, because the starter
-     * may have no synchronization there that would be told of the suspension.
+     * or if it runs without one and may itself be suspended. This is derived from the propagation, because Spring
+     * reports a suspension only to the {@code TransactionSynchronization} callbacks of the suspended transaction, and
+     * Sinkron may not have registered one.
      */
     Mono<?> markIfShared(int propagation) {
         return Mono.deferContextual(context -> {
