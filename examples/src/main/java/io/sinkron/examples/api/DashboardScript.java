@@ -16,7 +16,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class DashboardScript {
-    /** Where the script is served. The pages of all releases ask for this path. */
+    /** Where the script is served. Keep this path, because during an upgrade the page may come from another release. */
     static final String PATH = "/main.js";
 
     /** Each module comes after those that it requires. */

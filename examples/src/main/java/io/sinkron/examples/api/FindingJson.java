@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
-/** Writes and reads the JSON body of {@code GET /findings}. */
+/** Writes and reads the JSON body of {@code GET /findings}. A {@link Finding} is a problem that a node has detected. */
 @NullMarked
 final class FindingJson {
     private static final int ANY = Integer.MAX_VALUE;

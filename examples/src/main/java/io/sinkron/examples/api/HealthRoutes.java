@@ -26,7 +26,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
-/** Serves {@code /health/live}, {@code /health/ready} and {@code /findings}. */
+/**
+ * Serves {@code /health/live}, {@code /health/ready} and {@code /findings}. The last lists the problems
+ * ({@link Finding}) that this node, or each member, has detected.
+ */
 @NullMarked
 final class HealthRoutes {
     /** How long to wait for another member's findings. */

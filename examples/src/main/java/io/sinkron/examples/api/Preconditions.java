@@ -14,7 +14,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The conditions of a request on a cache entry: {@code If-Match} and {@code If-None-Match} (RFC 9110, section 13), and
- * {@code if_version}. An entry's tag is its version in quotes. Version 0 stands for an absent key. Immutable.
+ * the API's own parameter {@code if_version}. An entry's tag is its version in quotes. Version 0 stands for an absent
+ * key. Immutable.
  */
 @NullMarked
 final class Preconditions {

@@ -105,8 +105,9 @@ public final class HttpConnection implements AutoCloseable {
     }
 
     /**
-     * Sends a request and reads its response. Servers close idle connections, so a request that finds its connection
-     * closed is sent once more over a new one. The request must therefore be idempotent.
+     * Sends a request and reads its response. Servers close idle connections, so if an already open connection breaks
+     * before any byte of the response, the request is sent once more over a new one. The request must therefore be
+     * idempotent.
      *
      * @param fields additional header lines, each ending with CRLF
      */

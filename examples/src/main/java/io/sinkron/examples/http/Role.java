@@ -8,11 +8,11 @@ import org.jspecify.annotations.NullMarked;
 /** The rights of a caller. Each role includes the rights of the roles before it. */
 @NullMarked
 public enum Role {
-    /** Reads health, findings, metrics, names and sizes. */
+    /** Reads status, problems, metrics, names and sizes, but no messages or cache entries. */
     MONITOR,
     /** Also reads messages, and the keys and values of caches. */
     READ,
-    /** Also changes locks, queues and the unnamed cache. */
+    /** Also acquires locks, changes queues and the unnamed cache, and pauses, resumes and forgets jobs. */
     WRITE,
     /** May do everything. */
     ADMIN;

@@ -24,7 +24,10 @@ public final class Training {
 
     private Training() {}
 
-    /** Runs the training, and exits with 0 if the nodes have served. Options in the environment have no effect. */
+    /**
+     * Runs the three nodes, and exits with 0 if they have served a short load. The commands that it runs read no
+     * options from the environment.
+     */
     public static void main(String[] arguments) throws IOException, InterruptedException, StartException {
         System.setProperty("sinkron.log.level", "INFO");
         Demo demo = Demo.start(System.out, Optional.empty(), 0, Optional.empty());

@@ -57,13 +57,14 @@ final class FirstLevelImage {
     /**
      * Starts the image with the parts that every cluster has: settings, view of the members, sessions and locks.
      *
-     * @param settings the settings that differ from their defaults, by label
+     * @param settings the settings to store, by label; the others keep their defaults
      */
     FirstLevelImage(OldValue state, Map<String, Long> settings) {
         this.state = state;
         head(settings);
-        // Remembered answers are not copied, because their callers are gone. Each node's incarnation (the number of its
-        // last start) is kept, so that the node's lock waits are ended when it starts again.
+        // The answers that the old state kept for retried commands are not copied, because their callers are gone. Each
+        // node's incarnation (the number of its last start) is kept, so that the node's lock waits are ended when it
+        // starts again.
         for (OldValue row : state.call("answers").list("snapshot")) {
             record(ANSWERS).node(row.node("origin")).varint(row.number("incarnation"));
             out.varint(1).count(0).count(0);

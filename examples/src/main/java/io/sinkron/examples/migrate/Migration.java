@@ -197,8 +197,9 @@ public final class Migration {
     }
 
     /**
-     * Describes all inputs of the migration, so that a later run can tell whether they have changed. Each old node's
-     * line includes the number of its last start, so restarting an old node counts as a change.
+     * Describes the old logs, the members and the external store, so that a later run can tell whether they have
+     * changed. Each old node's line includes the number of its last start, so restarting an old node counts as a
+     * change.
      */
     private List<String> describeSource(External external) {
         List<String> lines = new ArrayList<>();

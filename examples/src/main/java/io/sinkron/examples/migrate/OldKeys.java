@@ -32,8 +32,8 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>The key {@code PREFIX:cluster} names the cluster that owns the new prefix, and also records the progress of the
  * copy. While its value ends in {@code unfinished}, nodes refuse to use the keys. When it ends in {@code migrated}, the
- * copy is complete, and the first node that uses it replaces that word. In both states no node has written a key yet,
- * so a repeated migration may delete the copy and start again.
+ * copy is complete, and the first node that uses the copy replaces that word. In both states no node has written a key
+ * yet, so a repeated migration may delete the copy and start again.
  */
 @NullMarked
 final class OldKeys implements AutoCloseable {
@@ -92,9 +92,9 @@ final class OldKeys implements AutoCloseable {
     }
 
     /**
-     * Copies all keys, and gives the copy to the new cluster.
+     * Copies the keys of the queues and the cache, and records the new cluster as the owner of the copy.
      *
-     * @param epoch the old cluster's newest epoch, by its log
+     * @param epoch the number of the old cluster's newest view of its members, according to its log
      */
     Counts copy(long cluster, long epoch) {
         SortedMap<String, Map<String, String>> queues = queues();
@@ -186,9 +186,9 @@ final class OldKeys implements AutoCloseable {
     }
 
     /**
-     * Copies the cache's keys, and returns their number. The old format has a fence (the lowest epoch that may still
-     * write) in each key, and the new one has a single fence for all. A key that had only a fence disappears when that
-     * field is deleted.
+     * Copies the cache's keys, and returns their number. The old format has a fence (the oldest view of the members
+     * under which a node may still write) in each key, and the new one has a single fence for all. A key that had only
+     * a fence disappears when that field is deleted.
      */
     private long copyMemory(long epoch) {
         eachPage(from, "mem:*", keys -> {

@@ -74,7 +74,7 @@ final class QueueCopy {
     /**
      * Copies the queue, and returns the number of its messages.
      *
-     * @param epoch the epoch of its last owner
+     * @param epoch the number of the cluster's view in which a member last took ownership of the queue
      */
     long run(long epoch) {
         SAME.forEach(suffix -> redis.copy(from + suffix, to + suffix));

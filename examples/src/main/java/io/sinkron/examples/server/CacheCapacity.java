@@ -11,7 +11,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record CacheCapacity(int entries, long bytes) {
-    /** The capacity that the library gives a node in this JVM. */
+    /** The library's default capacity for a node in this JVM. */
     public static final CacheCapacity DEFAULT =
             new CacheCapacity(65_536, Math.min(256 << 20, Runtime.getRuntime().maxMemory() / 8));
 
@@ -26,7 +26,7 @@ public record CacheCapacity(int entries, long bytes) {
 
     /**
      * Returns how many entries fit into the heap next to a full replicated state, by the manual's formula for sizing a
-     * member's heap.
+     * member's heap. The result is kept between the default number and {@link #MAX_FITTING_ENTRIES}.
      */
     public static int fittingEntries(long heapBytes, long stateBudgetBytes, long cacheBytes) {
         long room = heapBytes / 3 * 2 - BASE_BYTES - stateBudgetBytes - cacheBytes / 2 * 3;
