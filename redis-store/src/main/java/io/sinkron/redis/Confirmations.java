@@ -31,12 +31,12 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class Confirmations {
-    /** The interval at which Redis forces its file to disk with {@code appendfsync everysec}. */
+    /** The interval at which Redis forces (fsyncs) its append-only file to disk with {@code appendfsync everysec}. */
     static final Duration FORCE_INTERVAL = Duration.ofSeconds(1);
 
     /**
-     * A {@code WAITAOF} that takes this long must have waited for a periodic force, so the next force is a whole
-     * interval away.
+     * A {@code WAITAOF} that takes this long is assumed to have waited for a periodic force, in which case the next
+     * force is a whole interval away.
      */
     private static final long BLOCKED_NANOS = FORCE_INTERVAL.toNanos() / 10;
 

@@ -16,18 +16,18 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Removes expired deduplication ids and idempotency keys from Redis. A <em>visit</em> runs a script that does so for
  * one queue. It needs neither a call to the queue, nor ownership of it, nor free memory, so it also works for idle
- * queues and in a full Redis. Only queues that this store has used are visited, which includes all queues that this
- * member owns, because an owner claims each of its queues when it starts. Thread-safe.
+ * queues and in a full Redis. A queue is visited only after this node has claimed it as its owner, configured it or
+ * sent to it. Thread-safe.
  */
 @NullMarked
 final class IdExpiry {
     /**
-     * The maximum number of tracked queues, twice as many as an owner keeps. The ids of further queues are still
-     * removed by their own sends and sweeps.
+     * The maximum number of tracked queues, twice as many as a member keeps in memory as their owner. Further queues
+     * are not visited, so their ids are removed only by the operations on them.
      */
     private static final int MAX_QUEUES = 1 << 17;
 
-    /** How many queues are visited concurrently. A visit takes Redis about a millisecond at most. */
+    /** How many queues are visited concurrently. */
     private static final int AT_ONCE = 4;
 
     /** The longest pause between two visits of a queue that has ids, because Redis's clock may jump. */

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * a different Redis server answers. The read is sent ahead of the queue's next call on the same connection, so no call
  * waits for it.
  *
- * <p>A loss goes undetected if this node has restarted too, or if a newer owner has claimed the queue first.
- * Thread-safe.
+ * <p>A loss goes undetected if this node has restarted too, or if a newer owner has claimed the queue first. The
+ * <em>owner</em> is the member that serves a queue, and a newer owner has a higher <em>epoch</em>. Thread-safe.
  */
 @NullMarked
 final class LostWrites {
@@ -30,8 +30,8 @@ final class LostWrites {
     static final Duration LISTED = Duration.ofMinutes(15);
 
     /**
-     * How long an unused queue's counts are remembered. This is half the lifetime of the fence key in Redis. Once that
-     * key has expired, a queue that another owner has dropped would look like a loss.
+     * How long an unused queue's counts are remembered. This is half the time for which Redis keeps the owner's epoch
+     * of a dropped queue. After that time, a queue that another owner has dropped would look like a loss.
      */
     private static final Duration REMEMBERED = Duration.ofHours(12);
 

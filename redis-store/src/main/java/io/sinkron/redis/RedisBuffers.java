@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Makes Lettuce keep commands and answers on the heap. By default it holds each of them whole in direct memory, of
  * which a container may have only 10 MiB. Here only the piece that a socket reads or writes is in direct memory. If
- * even that allocation fails, a finding reports it. Thread-safe.
+ * even that allocation fails, a {@link Finding} reports it. Thread-safe.
  */
 @NullMarked
 @SuppressWarnings("FutureReturnValueIgnored") // a channel reports its failures to its handlers
@@ -86,7 +86,7 @@ final class RedisBuffers implements NettyCustomizer {
         @Override
         protected ByteBuf newDirectBuffer(int capacity, int maxCapacity) {
             try {
-                // Share the pool that Sinkron's Netty transport uses. It reserves no memory if direct memory is scarce.
+                // Share the pool that Sinkron's Netty transport uses by default.
                 return PooledByteBufAllocator.DEFAULT.directBuffer(capacity, maxCapacity);
             } catch (OutOfMemoryError e) {
                 shortage = new Shortage(String.valueOf(e.getMessage()), nanos.getAsLong());

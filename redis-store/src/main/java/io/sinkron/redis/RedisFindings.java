@@ -10,7 +10,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Derives findings about the Redis servers from the state of the connections to them. */
+/**
+ * Derives {@linkplain Finding findings} (detected problems) about the Redis servers from the state of the connections
+ * to them.
+ */
 @NullMarked
 final class RedisFindings {
     /** Matches the errors with which Redis refuses a user, a password or a command. */
@@ -50,7 +53,7 @@ final class RedisFindings {
 
     /**
      * Returns the finding for a risky Redis setting. Most risks are only warnings, because many operators accept them.
-     * It is an error if the Redis user {@code default} may not write, because even an orderly restart then loses
+     * It is an error if the Redis user {@code default} may not write, because even an orderly restart may then lose
      * messages.
      */
     private static Finding notDurable(String setting, String risk) {

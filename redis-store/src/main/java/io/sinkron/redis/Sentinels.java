@@ -25,9 +25,9 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>In a planned failover, the old primary accepts writes for ten more seconds, and then discards them. The Sentinel
  * that runs the failover announces it a few tenths of a second before it promotes the replica. This class reports no
- * primary between the announcement and the promotion, so the replica receives every acknowledged write. The other
- * Sentinels still name the old primary during that time. This class therefore listens to all Sentinels, including those
- * that the URI omits, and trusts the newest configuration.
+ * primary between the announcement and the promotion, so that no write is acknowledged that the replica would miss. The
+ * other Sentinels still name the old primary during that time. This class therefore listens to all Sentinels, including
+ * those that the URI omits, and trusts the newest configuration.
  */
 @NullMarked
 final class Sentinels {
@@ -184,8 +184,8 @@ final class Sentinels {
             List<Throwable> failures = answers.stream()
                     .map(answer -> Waits.join(answer.handle((report, error) -> error)))
                     .toList();
-            // Attach the causes only if no Sentinel has refused the password or the name. Startup retries if it finds a
-            // connection failure among them, and a retry can't fix a refusal.
+            // Attach the causes only if no Sentinel has refused the password or the name. Startup retries if it finds
+            // an unanswered attempt among them, and a retry can't fix a refusal.
             if (failures.stream().noneMatch(StoreErrors::isRefusal)) {
                 failures.forEach(none::addSuppressed);
             }
