@@ -153,8 +153,8 @@ final class Connections {
     }
 
     /**
-     * One end of a connection. It is guarded by the monitor of its {@link Connections}. To avoid deadlocks, no thread
-     * holds the monitors of both ends.
+     * One end of a connection. Its queue of arrived messages is guarded by the monitor of its {@link Connections}. To
+     * avoid deadlocks, no thread holds the monitors of both ends.
      */
     private final class End implements Connection {
         private final String address;

@@ -10,8 +10,8 @@ import org.jspecify.annotations.NullMarked;
  * Limits the bytes that connections buffer: messages that wait to be written, and partly received frames.
  *
  * <p>A connection that exceeds the limit for one connection is closed. If all connections together exceed twice that
- * limit, the one with the highest product of buffered bytes and waiting time is closed. Stalled connections therefore
- * can't use up the total and cause a healthy one to be closed. Thread-safe.
+ * limit, the one with the highest product of buffered bytes and waiting time is closed. This tends to close a stalled
+ * connection, rather than the healthy one whose bytes happen to push the total over its limit. Thread-safe.
  */
 @NullMarked
 final class Backlog {

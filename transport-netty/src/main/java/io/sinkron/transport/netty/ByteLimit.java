@@ -6,13 +6,13 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Limits the total bytes that a connection may send during its handshake. Without it, Netty's TLS handler would buffer
- * any amount of input while another thread computes a handshake step. Each connection has its own instance, which is
- * removed when the handshake has succeeded.
+ * Limits the total bytes that a member accepts from a client during their handshake. Without it, Netty's TLS handler
+ * would buffer any amount of input while another thread computes a handshake step. Each connection has its own
+ * instance, which is removed when the handshake has succeeded.
  */
 @NullMarked
 final class ByteLimit extends ChannelInboundHandlerAdapter {
-    /** Room for the longest chain of certificates that the JDK accepts, 32 KiB. */
+    /** Leaves room for the longest chain of certificates that the JDK accepts by default, which is 32 KiB. */
     static final int MAX_BYTES = 64 * 1024;
 
     private long receivedBytes;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.NullMarked;
 /** The state that all of a transport's client connections share, in a client or in a member. Thread-safe. */
 @NullMarked
 final class Connections {
-    /** The most connections of one transport. */
+    /** The most client connections of one transport. Connections between members don't count. */
     static final int MAX = 10_000;
 
     /**

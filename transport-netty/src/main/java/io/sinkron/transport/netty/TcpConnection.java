@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * {@link Multiplexer}. It has no idle timer, because the client and the member detect a silent peer in their own
  * protocol.
  *
- * <p>The methods of {@link Connection} may be called by only one thread at a time. Everything else runs on the
- * connection's event loop.
+ * <p>The methods of {@link Connection} may be called by only one thread at a time. {@link #drop} and {@link #run} may
+ * be called from any thread. The channel is read and written on the connection's event loop.
  */
 @NullMarked
 @SuppressWarnings("FutureReturnValueIgnored") // a channel reports its failures to its handlers

@@ -22,8 +22,8 @@ final class GrayFaults {
     }
 
     /**
-     * Delays a member's messages, by anything from a harmless time to a round trip that outlasts a lease and an
-     * election timeout.
+     * Delays each message to and from a member. The delay ranges from a harmless one to one whose round trip outlasts
+     * the default lease and election timeout.
      */
     Runnable slowMember(NodeId member, SeededRandom source) {
         mark("slow member");

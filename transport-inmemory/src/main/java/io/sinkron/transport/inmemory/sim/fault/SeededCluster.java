@@ -49,9 +49,9 @@ public final class SeededCluster {
     /**
      * Builds a world without processes.
      *
-     * @param seed decides the faults and the starts
-     * @param delays decides all delays; it is separate so that a search for a shorter failing run can vary the delays
-     *     alone
+     * @param seed decides the injected faults, and when the processes first start
+     * @param delays decides the delays and other random choices of the network, the store and the processes; it is
+     *     separate so that a search for a shorter failing run can vary these and keep the planned faults
      * @param throughCodec whether messages are encoded and decoded on their way
      * @param trace gets a line for each event
      */

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Delays that target one kind of message at one host: either that kind arrives very late, or the process pauses right
  * after it has sent such a message. They are needed because evenly spread delays almost never separate two steps of one
  * operation by seconds. The kind is chosen uniformly among those that the host has seen, so rare kinds are hit as often
- * as heartbeats. Not thread-safe.
+ * as heartbeats. A kind is a class of message, or of another {@link Input} or {@link NodeEffect} (output) of the host's
+ * state machine. Not thread-safe.
  */
 @NullMarked
 final class Delays {

@@ -144,7 +144,7 @@ public final class SimulatedConnections {
         }
     }
 
-    /** Returns the other ends of a node's open connections. */
+    /** Returns the nodes at the other ends of a node's open connections. */
     public List<NodeId> peersOf(NodeId node) {
         return at(node).stream().filter(end -> end.isOpen).map(end -> end.peer).toList();
     }

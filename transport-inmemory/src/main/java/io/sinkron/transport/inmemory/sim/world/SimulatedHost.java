@@ -74,7 +74,7 @@ public abstract class SimulatedHost {
         LOOP,
         /** The whole process pauses, so incoming messages wait in the sockets. */
         PROCESS,
-        /** The machine is suspended, which also stops the clock that doesn't count suspensions. */
+        /** The machine is suspended. Its raw monotonic clock stops too, while its time since boot keeps running. */
         MACHINE
     }
 
@@ -419,7 +419,10 @@ public abstract class SimulatedHost {
         return clock.trueTime(clock.local(now) + localNanos) - now;
     }
 
-    /** Delivers the answer of a store or a function, unless the process that asked for it has ended. */
+    /**
+     * Delivers the answer of a store or of an application's cache function, unless the process that asked for it has
+     * ended. {@code start} is the value that {@link #starts()} had in that process.
+     */
     final void answered(int start, Input input) {
         if (start == starts && isUp && !delays.holds(input, () -> answered(start, input))) {
             put((machine, now) -> {

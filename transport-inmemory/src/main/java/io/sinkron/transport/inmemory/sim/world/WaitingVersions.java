@@ -12,8 +12,9 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Simulates the Redis key {@code memory:waiting}, which holds the versions of removed and expiring cache keys. These
- * versions reject late writes of older values after the table has forgotten the keys. A version is kept until the
- * <em>horizon</em> reaches it: the version up to which no new write can still arrive. Not thread-safe.
+ * versions reject late writes of older values after the simulated store's {@link MemoryTable} has forgotten the keys. A
+ * version is kept until the <em>horizon</em> reaches it: the version up to which all members have saved their writes.
+ * Not thread-safe.
  */
 @NullMarked
 final class WaitingVersions {
