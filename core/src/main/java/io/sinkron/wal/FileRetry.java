@@ -41,7 +41,9 @@ public final class FileRetry {
     /** An instance that never retries. */
     static final FileRetry NONE = new FileRetry(Duration.ZERO, IS_WINDOWS);
 
-    private static final Log LOG = Log.of(FileRetry.class);
+    /** Not named after this class, because users of earlier releases configure the logger by this name. */
+    private static final Log LOG = Log.of("io.sinkron.wal.FileDisk$OpenRetry");
+
     private static final long FIRST_PAUSE_MILLIS = 5;
     private static final long LONGEST_PAUSE_MILLIS = 500;
 
