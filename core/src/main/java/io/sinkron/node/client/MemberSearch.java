@@ -32,9 +32,9 @@ import org.jspecify.annotations.NullMarked;
  * clients spread evenly without knowing the members' loads. An attempt that hangs doesn't delay the next one for long
  * (RFC 8305).
  *
- * <p>A load balancer or a DNS name may lead to a different member each time, so a configured address is tried again
- * while an earlier attempt to it hangs. Addresses that are unlikely to answer are tried last, and all at once. Uses no
- * threads, clocks or I/O.
+ * <p>A load balancer or a DNS name may lead to a different member each time, so a configured address that isn't a
+ * member's own is tried again while an earlier attempt to it hangs. Addresses that are unlikely to answer are tried
+ * last, and all at once. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class MemberSearch {
@@ -51,7 +51,10 @@ final class MemberSearch {
     /** The maximum number of simultaneous attempts to a configured address that may be a load balancer. */
     private static final int MAX_OPENING = 4;
 
-    /** If an attempt is closed after it has been connecting for this long, its address is remembered as silent. */
+    /**
+     * If an attempt is closed after it has been connecting for this long, its address is remembered as <em>silent</em>,
+     * which means that it gave no response.
+     */
     private static final long SILENT_NANOS = Duration.ofMillis(250).toNanos();
 
     /**
@@ -72,7 +75,10 @@ final class MemberSearch {
     /** Why the last attempt at each address has failed. */
     private final TreeMap<String, String> failures = new TreeMap<>();
 
-    /** For each address, true if the last attempt got no response, and false if its connection opened. */
+    /**
+     * True for an address that was last found silent ({@link #SILENT_NANOS}), and false if a connection to it has
+     * opened since. An address to which neither has happened has no entry.
+     */
     private final Map<String, Boolean> wasSilent = new HashMap<>();
 
     /**
@@ -82,7 +88,8 @@ final class MemberSearch {
     private boolean isDirect = true;
 
     /**
-     * Since when a configured address has led to another cluster without any other member answering; empty if none has.
+     * When an attempt at a configured address first reached another cluster; empty if none has. It is reset when an
+     * open attempt fails for another reason, because that attempt may have reached the right cluster.
      */
     private OptionalLong foreignSinceNanos = OptionalLong.empty();
 
@@ -140,7 +147,7 @@ final class MemberSearch {
     /**
      * Begins the next attempt if it is due.
      *
-     * @param last the addresses of the member that the client has just had; they are tried last
+     * @param last the addresses of the client's previous member, which are tried after other promising ones
      * @param staggerNanos after how long the next address is tried as well
      */
     void search(ClientMessage.Status known, List<String> last, long staggerNanos, long now) {
@@ -187,9 +194,9 @@ final class MemberSearch {
     }
 
     /**
-     * Whether an address is unlikely to answer. That is so if its last attempt was silent. It is also assumed of an
-     * untried address that isn't configured if the client last connected through a load balancer, because such a client
-     * often can't reach the members directly.
+     * Whether an address is unlikely to answer. That is so if its last attempt was silent. It is also assumed of a
+     * member's own address about which nothing is known, if the address isn't configured and the client last connected
+     * through a load balancer. Such a client often can't reach the members directly.
      */
     private boolean isDoubtful(String address) {
         return wasSilent.getOrDefault(address, !isDirect && !options.servers().contains(address));
@@ -209,9 +216,9 @@ final class MemberSearch {
     }
 
     /**
-     * Records that an attempt's connection has opened. Returns false if the attempt has been abandoned. Only one open
-     * attempt per address is kept, because two may have reached the same member, which keeps only a client's newest
-     * connection.
+     * Records that an attempt's connection has opened. Returns false if the attempt was closed earlier, or is closed
+     * here as a duplicate. Only one open attempt per address is kept, because two may have reached the same member,
+     * which keeps only a client's newest connection.
      */
     boolean opened(long connection, int version, long now) {
         Attempt attempt = attempts.get(connection);
@@ -235,8 +242,8 @@ final class MemberSearch {
 
     /**
      * Sends a {@code Hello} on every open attempt. The client must already have left its previous member. The new
-     * member catches up with the log when it is greeted, so any state that the client saw at the previous member after
-     * the greeting could be newer than the new member's.
+     * member is only sure to catch up with what was committed before the greeting. If the client read from its previous
+     * member after that, it could later see older state at the new one.
      */
     void greet(long now) {
         attempts.replaceAll((connection, attempt) -> {
@@ -305,8 +312,8 @@ final class MemberSearch {
     }
 
     /**
-     * Closes an attempt that has reached another cluster. Returns true if the client should give up, because this has
-     * gone on for {@link #FOREIGN_NANOS}.
+     * Closes an attempt that has reached another cluster. Returns true if the client should give up, because its
+     * configured addresses have led only to another cluster for {@link #FOREIGN_NANOS}.
      */
     boolean foreign(long connection, String reason, long now) {
         Attempt attempt = attempts.get(connection);
@@ -348,7 +355,7 @@ final class MemberSearch {
         return first;
     }
 
-    /** Returns the state of the last attempt at each address, for error messages. */
+    /** Returns a line about each tried address for error messages: its last failure, or else "no answer yet". */
     List<String> reasons() {
         TreeMap<String, String> all = new TreeMap<>(failures);
         attempts.values().forEach(attempt -> all.putIfAbsent(attempt.address, "no answer yet"));

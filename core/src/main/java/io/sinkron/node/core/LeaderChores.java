@@ -17,9 +17,9 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Proposes the commands that a leader issues on its own initiative: those of {@link LeaderDuties}, such as view changes
- * and session expiries, and the cleanup of deleted cache keys that {@link DeadKeys} schedules. Uses no threads, clocks
- * or I/O.
+ * Proposes the commands that a leader issues on its own initiative: those of {@link LeaderDuties}, such as session
+ * expiries and changes of the <em>view</em> (the list of serving members), and the cleanup of dead cache keys that
+ * {@link DeadKeys} schedules. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class LeaderChores {

@@ -85,8 +85,8 @@ final class LeaderWatch {
     }
 
     /**
-     * Reads Raft's current leader, role and term, and notifies the other components of any change. Returns whether one
-     * of the three has changed, or this node has started or stopped performing the leader's duties.
+     * Reads Raft's current leader, role and term, and notifies the components that are affected by a change. Returns
+     * whether one of the three has changed, or this node has started or stopped performing the leader's duties.
      */
     boolean observe(long now) {
         boolean wasOnDuty = duties.isOnDuty();

@@ -8,8 +8,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The list of a node's components that have time-driven work. A component provides a <em>tick</em> function, which does
- * the work that is due, and a <em>deadline</em> function, which says when the next tick is needed. Both are registered
- * in one call, so that neither can be forgotten. Uses no threads, clocks or I/O.
+ * the work that is due, and a <em>deadline</em> function, which says when the next tick is needed. A component that
+ * needs both registers them in one call, so that neither can be forgotten. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class Schedule {
@@ -29,8 +29,8 @@ final class Schedule {
     }
 
     /**
-     * Adds a component without a tick function. The event loop calls it anyway in every iteration, so it only needs the
-     * loop to wake up at its deadline.
+     * Adds a component that the event loop calls directly in every iteration. It needs no tick function, but the loop
+     * must wake up at its deadline.
      */
     void addDeadline(LongUnaryOperator deadline) {
         deadlines.add(deadline);

@@ -4,13 +4,15 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Computes how many calls of one kind may be <em>in flight</em> (started but not yet answered), from the rate and
- * latency of their answers. {@link Entrance} makes further calls wait. There are three states:
+ * latency of their answers. {@link Entrance} makes further calls wait. A <em>backlog</em> is a pile of open calls,
+ * which are those waiting or in flight. There are three states:
  *
  * <ol>
  * <li><b>Unlimited</b>, while answers are prompt or the open calls can be served well within a timeout. Cache writes
  *     have a limit even in this state, but it rises over time, so that a sudden burst is let in gradually.
  * <li><b>Limited</b> to enough calls to keep the cluster busy. The others wait at this node instead of in the cluster,
- *     which doesn't delay their completion. None is refused, because the cluster may still catch up.
+ *     which doesn't delay their completion. None is refused before its deadline, because the cluster may still catch
+ *     up.
  * <li><b>Shedding</b>, once the backlog has made a call time out. A waiting call is refused if it has too little time
  *     left when it could start, so the cluster works only on calls that can finish in time.
  * </ol>
@@ -39,14 +41,14 @@ final class AdaptiveLimit {
     private static final int HEADROOM = 4;
 
     /**
-     * The limit, as a multiple of the answers per period. Several batches of calls must be in flight, so that the
-     * stages of a commit can work on different batches at once.
+     * The number of calls in flight that keeps the cluster busy, as a multiple of the most answers per period. Several
+     * batches of calls must be in flight, so that the stages of a commit can work on different batches at once.
      */
     private static final int PERIODS_IN_FLIGHT = 3;
 
     /**
-     * The factor by which past measurements fade with each period. Peaks fade by {@link #SLOW_DECAY} instead, unless
-     * calls are being shed.
+     * The factor by which past measurements fade with each period. The peak number and rate of answers fade by
+     * {@link #SLOW_DECAY} instead, unless calls are being shed.
      */
     private static final double DECAY = 0.8;
 
@@ -76,7 +78,10 @@ final class AdaptiveLimit {
     private double peakPerNano;
     private double peakFlightNanos;
 
-    /** The mean time from arrival to answer, in the last period that had answers. */
+    /**
+     * The mean time from arrival to answer, in the last period that had answers. The current period counts once it has
+     * several.
+     */
     private double latencyNanos;
 
     /**
@@ -121,7 +126,8 @@ final class AdaptiveLimit {
     void timedOut(long timeoutNanos, long begunNanos, int open, boolean isCrowded, long now) {
         ended(begunNanos, now);
         boolean isSilent = now - servedNanos > 2 * HORIZON_NANOS;
-        // The usual latency must not count as late just because the timeout is short, since shedding can't lower it.
+        // Answers are late if they take over a quarter of the timeout. For a short timeout, they must also take over
+        // twice the usual latency, because shedding can't make answers faster than usual.
         boolean isLate =
                 4 * latencyNanos > Math.min((double) HORIZON_NANOS, Math.max((double) timeoutNanos, 8 * usualNanos));
         if (open >= MIN_BACKLOG && (isSilent || isCrowded || isLate)) {
@@ -160,8 +166,8 @@ final class AdaptiveLimit {
     int calls(long timeoutNanos, int open, boolean hasWaiting, long now) {
         double busy = PERIODS_IN_FLIGHT * peakServed;
         if (exceededNanos > 0) {
-            // Allow as many calls as the cluster answers in this time. The time must not be too short: below the
-            // cluster's latency, it would lower the rate of answers, and with it the next limit.
+            // Allow at most as many calls as the cluster answers within the time span 'flight'. A span below the
+            // cluster's latency would lower the rate of answers, and with it the next limit.
             double flight = (double) Math.min(timeoutNanos, HORIZON_NANOS / 3);
             double inTime = recentServed / Math.max(1, recentNanos) * flight;
             return HEADROOM + (int) Math.min(busy, inTime);
@@ -184,9 +190,9 @@ final class AdaptiveLimit {
 
     /**
      * Returns whether to refuse a waiting call that could start now, because it has too little time left. Each refusal
-     * prolongs the shedding. An acquire is refused once it has waited for a quarter of its timeout, because most of
-     * that time is meant for waiting for the lock, and a timeout costs an extra command to cancel it. The result is
-     * false for a call whose timeout exceeds {@link #hopelessNanos}.
+     * prolongs the shedding. For an acquire, that is so once it has waited for a quarter of its timeout, because most
+     * of that time is meant for waiting for the lock, and a timeout costs an extra command to cancel it. Calls are
+     * refused only while shedding, and only if their timeout is at most {@link #hopelessNanos}.
      */
     boolean sheds(long timeoutNanos, long leftNanos, long now) {
         double needed = isOfAcquires
@@ -214,7 +220,7 @@ final class AdaptiveLimit {
         failedNanos = now;
     }
 
-    /** Whether the cluster has answered no call for about one default timeout. */
+    /** Whether the cluster has answered none of these calls for about one default timeout. */
     boolean isStalled(long now) {
         return now - servedNanos >= HORIZON_NANOS - PERIOD_NANOS;
     }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.NullMarked;
 /** Classifies calls for admission control. Calls of one kind and one queue or cache cost about the same. */
 @NullMarked
 public enum CallKind {
-    /** A lock acquire, except that of a scheduled job's run, or the opening of a session. */
+    /** A lock acquire or the opening of a session. The acquires that a scheduled job depends on are exempt. */
     ACQUIRE("acquires"),
     /** A send, or another change to a queue that must stay in order with sends, such as a purge. */
     SEND("sends"),
@@ -80,7 +80,7 @@ public enum CallKind {
                         || unwrapped(to.request()) instanceof CacheRequest.Fulfil);
     }
 
-    /** Returns the size of the messages or the value that a call carries. */
+    /** Returns the size of a queue call's messages or of a cache put's value, and 0 for other calls. */
     public static int payloadBytes(Call call) {
         if (call instanceof Call.Queue to) {
             return RequestRules.sizeBytes(to.request());

@@ -51,7 +51,10 @@ public final class Entrance implements Outputs.Progress {
     /** The most steps of one {@link #advance}. A step tries to start a waiting call, or refuses an expired one. */
     private static final int TURN_STEPS = 2_048;
 
-    /** When a backlog is shedding load and this many calls are waiting, it refuses new calls on arrival. */
+    /**
+     * When a backlog is shedding load and this many calls are waiting, it is <em>crowded</em>, and refuses new calls on
+     * arrival if they are likely to time out.
+     */
     private static final int CROWD = 4_096;
 
     /**
@@ -70,7 +73,7 @@ public final class Entrance implements Outputs.Progress {
 
     /**
      * A call that fails this close to its deadline counts as timed out, because a member may end a client's call up to
-     * 250 ms early.
+     * 250 ms early. The margin is capped at a quarter of the call's timeout.
      */
     private static final long DEADLINE_MARGIN_NANOS = 300_000_000L;
 
@@ -89,7 +92,10 @@ public final class Entrance implements Outputs.Progress {
      */
     private static final int SPARE_PLACES = 128;
 
-    /** One queue's sends may take this many times the places that remain free. */
+    /**
+     * A queue may start another send while its sends in flight are fewer than this many times the free places, not
+     * counting the reserves of {@link #SPARE_PLACES}.
+     */
     private static final int SHARE_OF_FREE = 15;
 
     private final int maxFlying;
@@ -413,8 +419,8 @@ public final class Entrance implements Outputs.Progress {
     }
 
     /**
-     * Stops counting a call as in flight while its application function runs, because the function may be slow or make
-     * calls itself.
+     * Stops counting a call as in flight while it runs a function of the application, such as that of a cache update.
+     * The function may be slow or make calls itself.
      */
     @Override
     public void computes(long call) {
@@ -459,8 +465,8 @@ public final class Entrance implements Outputs.Progress {
         if (isServed) {
             backlog.limit.served(entry.arrivedNanos, entry.begunNanos, now);
         }
-        // A reader that times out during a cache load is not seen here, because the load continues without it. So count
-        // a read as timed out if it was answered with too little time left for a load.
+        // If a read misses and its caller then times out while the value is loaded, no call fails here. So in a backlog
+        // that has had loads, an answered read counts as timed out if less time is left than it spent in flight.
         boolean isTimeout = isServed
                 ? backlog.hasLoads && left < now - entry.begunNanos
                 : left <= Math.min(DEADLINE_MARGIN_NANOS, entry.timeoutNanos() / 4);
@@ -520,10 +526,10 @@ public final class Entrance implements Outputs.Progress {
     }
 
     /**
-     * Starts further small writes of a key together with the one that has just started. This is done only during a bulk
-     * import of mostly distinct keys, where the key would otherwise wait for all other lanes between its writes. It is
-     * not done if many keys have several writes waiting: a few keys would then use up the limit, although a client
-     * sends the writes of one key only one at a time.
+     * Starts further small writes of a key together with the one that has just started. This is done only if many keys
+     * are waiting, mostly with one write each, as in a bulk import. The key would otherwise wait for all other lanes
+     * between its writes. If many keys had several writes waiting, a few keys would use up the limit. That would waste
+     * it, because a client sends the writes of one key one at a time.
      */
     private void flyFollowers(Backlog backlog, Lane lane) {
         if (backlog.subject.kind != CallKind.WRITE

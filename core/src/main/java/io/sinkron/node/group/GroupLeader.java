@@ -46,7 +46,7 @@ final class GroupLeader {
     private final LeaderDuties duties;
     private final TreeMap<NodeId, LatestRequest> asked = new TreeMap<>();
 
-    /** The voters whose removal or demotion was requested in this term, with the times of the requests. */
+    /** The voters whose removal or demotion was recently requested in this term, with the times of the requests. */
     private final TreeMap<NodeId, Leaving> leaving = new TreeMap<>();
 
     private long askedInTerm;
@@ -212,8 +212,8 @@ final class GroupLeader {
         }
         if (outcome instanceof Reconfigured.Refused refused) {
             return switch (refused.reason()) {
-                // If the configuration is settled and only waits to be committed, as after a change of address, the
-                // obstacle lasts only milliseconds. So ask for a retry instead of refusing.
+                // If the previous change has no further steps and only waits to be committed, as after a change of
+                // address, it normally ends within milliseconds. So ask for a retry instead of refusing.
                 case IN_PROGRESS ->
                     raft.configuration().isSettled()
                             ? notNow(attempt, refused.detail())

@@ -10,7 +10,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Collects the addresses at which members have actually answered, where these differ from the addresses in the log. The
+ * Collects the addresses at which members have actually answered. Where these differ from the addresses in the log, the
  * leader writes them to the log, so that joining and returning nodes can find members that have moved. Every node
  * collects them, because any node may become the leader.
  *

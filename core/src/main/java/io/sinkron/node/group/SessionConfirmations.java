@@ -30,15 +30,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Ensures that a dead session expires however often the leader changes. A new leader normally restarts every session's
  * time to live, so frequent elections could keep a dead session open forever. To prevent that, the log <em>marks</em>
- * sessions that send no keepalives, and records the time that they have left ({@link UnconfirmedSessions}). Keepalives
- * of unmarked sessions normally don't have to wait for the log:
+ * sessions that send no keepalives, and records the time that they have left ({@link UnconfirmedSessions}). A session
+ * is <em>silent</em> from the start of a term until a leader records one of its keepalives in the log. Keepalives of
+ * unmarked sessions normally don't have to wait for the log:
  *
  * <ol>
  * <li>A new leader answers an unmarked session's first keepalive immediately, and <em>reports</em> it to the log
  *     afterwards, in a {@link ConfirmSessions} command.
- * <li>When no leader has heard from a session for half of its time to live, the leader marks the silent sessions, at
- *     most once per term. {@link AgeSessions} marks all sessions, and the commands right after it <em>exempt</em> those
- *     that aren't silent, which removes their marks again.
+ * <li>When no leader has heard from a session for half of its time to live, the leader marks sessions, at most once per
+ *     term. {@link AgeSessions} marks all sessions, and the commands right after it <em>exempt</em> those that seem
+ *     alive ({@link #isExempt}), which removes their marks again.
  * <li>The next leader doesn't restart the time to live of a marked session. A keepalive of a marked session is
  *     therefore answered only after a report has removed the mark.
  * </ol>
@@ -54,7 +55,7 @@ final class SessionConfirmations {
     /** The minimum interval between reports of keepalives, so that several sessions share one command. */
     private static final long GATHER_NANOS = 20 * NANOS_PER_MILLI;
 
-    /** How long the leader waits for a command to be applied before it proposes the command again. */
+    /** How long the leader waits for a command to be applied before it first proposes the command again. */
     private static final long REPEAT_NANOS = 1_000 * NANOS_PER_MILLI;
 
     /** The total length of session ids at which a command is full: about a hundred sessions. */
@@ -83,8 +84,9 @@ final class SessionConfirmations {
     private final Map<String, Held> held = new LinkedHashMap<>();
 
     /**
-     * The time at which each session will have been silent for too long, unless a keepalive arrives first. The first
-     * such session makes the leader propose {@link AgeSessions}, and the queue is then cleared.
+     * For each session that was silent or marked when this leader started, the time at which it is due to be marked.
+     * The first one that reaches its time without a keepalive makes the leader propose {@link AgeSessions}, and the
+     * queue is then cleared.
      */
     private final PriorityQueue<Suspect> suspects = new PriorityQueue<>();
 
@@ -229,9 +231,9 @@ final class SessionConfirmations {
     }
 
     /**
-     * Whether the answer to a keepalive must wait for the log. A mark's time starts to run only when its
-     * {@link AgeSessions} is committed, so a mere proposal delays no answer. However, a leader that has not applied all
-     * committed entries must wait too, because a follower may already have applied the mark.
+     * Whether the answer to a keepalive must wait for the log, because the session is marked or may be. A proposed
+     * {@link AgeSessions} has no effect until it is committed. It therefore delays answers only while this leader has
+     * not applied all committed entries, because a follower may then have applied the command already.
      */
     private boolean mustWait(String session) {
         // planted: session-01
@@ -260,8 +262,8 @@ final class SessionConfirmations {
         if (isStarting) {
             isStarting = false;
             findSuspects(state, clusterMillis, now);
-            // The first log entry of a term carries no time. This empty command records when the term began, so that
-            // the next leader can tell how long sessions have been silent.
+            // The first log entry of a term has no timestamp of its own. This empty command records when the term
+            // began, so that the next leader can tell how long sessions have been silent.
             commands.add(new ConfirmSessions(List.of()));
         }
         if (isAnySilent(state, now)) {
@@ -299,10 +301,10 @@ final class SessionConfirmations {
     }
 
     /**
-     * Creates the command that marks the sessions. Its {@code overlapMillis} is added to their remaining time, because
-     * a replaced leader that hasn't applied the marks may go on answering keepalives until it notices that it has lost
-     * its majority. The overlap lasts until no earlier leader can answer any more. It is at least an election timeout,
-     * because this leader may itself be replaced before it has applied the command.
+     * Creates the command that marks the sessions. Its {@code overlapMillis} is added to the time to live of each newly
+     * marked session, because a replaced leader that hasn't applied the marks may go on answering keepalives until it
+     * notices that it has lost its majority. The overlap lasts until no earlier leader can answer any more. It is at
+     * least an election timeout, because this leader may itself be replaced before it has applied the command.
      */
     private AgeSessions aging(ReplicatedState state, long now) {
         long passedMillis = agedTerm == 0 ? 0 : Math.max(0, now - agedNanos) / NANOS_PER_MILLI;
@@ -312,9 +314,10 @@ final class SessionConfirmations {
     }
 
     /**
-     * Whether a session is exempted from marking. It is not exempted if it is already marked, or has been silent since
-     * an earlier term, or has been silent in this term for half of its time to live, unless this leader has heard from
-     * it. A dead session that is exempted here is therefore marked by the next leader at the latest.
+     * Whether a session is exempted from marking. A session from which this leader has received a keepalive is
+     * exempted. Any other is exempted unless it is already marked, has been silent since an earlier term, or has been
+     * silent in this term for half of its time to live. A dead session that is exempted here is therefore marked by the
+     * next leader at the latest.
      */
     private boolean isExempt(TimedSession timed, long now) {
         String session = timed.session();

@@ -79,7 +79,10 @@ public final class Detours {
         }
     }
 
-    /** Returns the effects, with the messages for broken links wrapped and addressed to the forwarding members. */
+    /**
+     * Returns the effects, with the messages for broken links wrapped and addressed to the forwarding members. Only
+     * messages that a detour {@linkplain Detour#carries carries} are redirected.
+     */
     public List<NodeEffect> route(List<NodeEffect> effects, long incarnation) {
         return thirds.isEmpty()
                 ? effects

@@ -6,7 +6,7 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Measures how long the log's writes take, to detect a slow or hanging disk. A write is timed from the moment that the
  * disk was free to start it, so a backlog doesn't make the disk look slower. A disk that was found slow counts as slow
- * until it completes a faster write. Uses no threads, clocks or I/O.
+ * until it completes a write that is fast enough. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class DiskWatch {
