@@ -7,10 +7,10 @@ import io.sinkron.common.XxHash64;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Reports a finding when a member's size limits keep forcing it to recall cache copies that its clients still need. The
- * number of evictions alone doesn't show that, because a scan over many keys causes just as many. This class therefore
- * remembers a sample of the recalled copies, and counts how many of them the same client requests again. Not
- * thread-safe.
+ * Reports {@link FindingCode#CACHE_TOO_SMALL} when a member's size limits keep forcing it to recall cache copies, that
+ * is, to make its clients drop them, although the clients still need them. The number of evictions alone doesn't show
+ * that, because a scan over many keys causes just as many. This class therefore remembers a sample of the recalled
+ * copies, and counts how many of them the same client requests again. Not thread-safe.
  */
 @NullMarked
 final class DisplacedCopies {
@@ -26,7 +26,8 @@ final class DisplacedCopies {
 
     /**
      * The finding is reported after this many consecutive bad periods. A period is bad if clients request sampled
-     * copies again at least {@link #MIN_MISSED} times, and at least a quarter as often as copies are sampled.
+     * copies again at least {@link #MIN_MISSED} times, and at least a quarter as often as copies are sampled. Only a
+     * recall ends a period, and a period that has lasted twice {@link #PERIOD_NANOS} is never bad.
      */
     private static final int PERIODS = 3;
 

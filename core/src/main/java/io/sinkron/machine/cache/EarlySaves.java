@@ -25,7 +25,9 @@ final class EarlySaves {
 
     static final int MAX_PER_KEY = 2;
 
-    /** A write counts as one additional write for each multiple of this size in its value. */
+    /**
+     * Towards {@link #MAX_PER_PERIOD}, a write counts once, and once more for each full unit of this size in its value.
+     */
     private static final int UNIT_BYTES = 8 << 10;
 
     private final Context context;
@@ -41,7 +43,8 @@ final class EarlySaves {
     }
 
     /**
-     * Returns whether to save a write at once. Also counts the write, if losing it would bring the stored value back.
+     * Returns whether to save a write at once, which never happens below feature level 7. From that level on, it also
+     * counts the write towards the limits, if losing the write would bring the stored value back.
      */
     boolean admits(Bytes key, MemoryValue stored, MemoryValue written) {
         if (context.level < FeatureLevel.V7 || !wouldReturn(key, stored)) {

@@ -86,7 +86,10 @@ final class GatheredStores {
         }
     }
 
-    /** Flushes the batch if it contains a value of this key, and stops batching that key for a while. */
+    /**
+     * If the batch contains a value of this key, flushes it and adds the key to {@link #hurried}, unless that set is
+     * full.
+     */
     void hurry(Bytes key) {
         if (!waiting.containsKey(key)) {
             return;

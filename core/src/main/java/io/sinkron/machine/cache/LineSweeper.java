@@ -33,7 +33,7 @@ final class LineSweeper {
     private @Nullable Walk walk;
     private boolean isScheduled;
 
-    /** A search for the entries of a cache, among the lines that were not used since it was emptied. */
+    /** A search for a cache's entries, among the lines that have not been used since {@link #empty} was called. */
     private record Walk(String cache, Region<Line> region, long lastUse) {}
 
     /** @param release removes an evictable line from the table */
@@ -55,8 +55,9 @@ final class LineSweeper {
     }
 
     /**
-     * Starts to free the entries of the cache with this descriptor key, because the cache is being cleared or
-     * destroyed. They don't count as evictions.
+     * Starts to free the lines of a cache's entries, given the key of its {@link CacheDescriptor}. Called when the
+     * descriptor is about to change, as it does when the cache is cleared or destroyed. The freed lines don't count as
+     * evictions.
      */
     void empty(Bytes descriptor) {
         String cache = CacheKeys.region(descriptor);
@@ -65,7 +66,8 @@ final class LineSweeper {
             sweep();
         }
         if (isScheduled) {
-            // Release the cache's busy lines without waiting for the sweep, because calls may be waiting for them.
+            // The sweep needs further slices. Visit the lines with outstanding work now, so that the write-back of the
+            // cache's unsaved values starts without that delay.
             List.copyOf(requests.busy()).forEach(line -> releaseIfOf(cache, line));
         }
     }

@@ -54,7 +54,8 @@ final class LoanTable<L extends LoanTable.Hashed> {
         int gap = slot(line);
         int slot = next(gap);
         for (Hashed later = lines[slot]; later != null; slot = next(slot), later = lines[slot]) {
-            // Move the line unless its first slot lies after the gap. Comparing unsigned handles the wrap-around.
+            // Move the line into the gap, unless a lookup for it starts after the gap. Comparing unsigned handles the
+            // wrap-around.
             if (Integer.compareUnsigned(slot - firstSlot(later), slot - gap) >= 0) {
                 lines[gap] = later;
                 loans[gap] = loans[slot];

@@ -26,8 +26,8 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the copies of its lines (cached keys) that this member has lent to clients, and <em>recalls</em> them when
- * they must no longer be read. {@link BorrowedLines} is the client's side.
+ * Tracks the copies of lines (cached keys) that this member has lent to clients, and <em>recalls</em> them when they
+ * must no longer be read. {@link BorrowedLines} is the client's side.
  *
  * <p>To other members, the lent copies are part of this member's own copy. While a line is being recalled, this member
  * doesn't write it, and doesn't answer a {@link Snoop}, which asks it to give up the line or its right to write. That
@@ -53,7 +53,8 @@ final class Loans {
     private static final int LINE_BYTES = 112;
 
     /**
-     * After this many recalls within {@link #PERIOD_NANOS}, further recalls are postponed unless a call waits for them.
+     * The number of recalls per {@link #PERIOD_NANOS} after which further ones are {@link #postponed}. It applies only
+     * to lines that this member has dropped, and for which no call waits.
      */
     static final int PERIOD_RECALLS = 4_096;
 
@@ -181,7 +182,10 @@ final class Loans {
         return Objects.requireNonNull(byBit.get(bit));
     }
 
-    /** Grants a lease that ends no later than this member's, and returns its duration by this member's clock. */
+    /**
+     * Grants a lease that ends no later than this member's, and returns its duration by this member's clock. Returns 0
+     * if this member isn't serving, or is about to stop.
+     */
     long renew(long client) {
         if (!context.isServing || isClosed) {
             return 0;
@@ -265,8 +269,8 @@ final class Loans {
     }
 
     /**
-     * Recalls a line's copies if this member can no longer read the line, or wants to write it. Must be called after
-     * every event of a line.
+     * Recalls a line's copies if this member can no longer read the line, or wants to write it. The recall may be
+     * {@link #postponed} if no call waits for the line. Must be called after every event of a line.
      */
     void settled(Line line) {
         Lent copies = lent.isEmpty() || isSettled(line) ? null : lent.get(line.key);
@@ -335,8 +339,8 @@ final class Loans {
         if (snoop.exclusive()) {
             recall(snoop.key());
         }
-        // A postponed recall can't wait even for a reader's snoop. This member has dropped the line and will answer
-        // that it has no copy, so the reader may be granted the right to write.
+        // Start a postponed recall even if the snoop is only for a reader. This member has dropped the line and will
+        // answer that it has no copy, so the reader may be granted the right to write.
         recallIfPostponed(snoop.key());
         Lent line = recalling.get(snoop.key());
         if (line == null) {
@@ -537,7 +541,7 @@ final class Loans {
         recallAll();
     }
 
-    /** Whether a client may have a copy. */
+    /** Whether any copy is lent, or is still being recalled. */
     boolean isLending() {
         return lentCopies + recalledCopies > 0;
     }

@@ -143,7 +143,9 @@ final class MemoryIndex {
         }
     }
 
-    /** Returns the bytes of the loaded values that may be evicted. */
+    /**
+     * Returns the bytes of the values that loaders have produced, except in caches with the option {@code keepLoaded}.
+     */
     long loadedBytes() {
         return loadedBytes;
     }

@@ -76,7 +76,7 @@ final class MemoryRoom {
         return limitBytes - loadedBytes - usage.dead().bytes();
     }
 
-    /** Returns the size to which eviction reduces the loaded values; 0 if other data leaves no room for any. */
+    /** Returns the target, above which loaded values are evicted; 0 if other data leaves no room for any. */
     long targetBytes() {
         return targetBytes;
     }

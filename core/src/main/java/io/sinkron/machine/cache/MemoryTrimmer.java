@@ -41,13 +41,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A tombstone (a <em>dead</em> key) normally stays for a minute, so a stream of new keys would fill the store with
  * them. {@code Settle} therefore also proposes the highest version of a dead key. Once every member has confirmed it,
- * no member has or will write a value up to that version which main memory lacks. That version is then the
+ * no member holds an unsaved value up to that version, and none will write one. That version is then the
  * <em>horizon</em>: main memory can recognize a late write-back by its version alone, and drops the tombstones. See
  * "Tombstones and the horizon" in {@code docs/internals/cache.md}.
  *
  * <p>From feature level 4 on, main memory never forgets a removed or expired key above the horizon. Such keys are
- * <em>waiting</em>, and the members confirm their versions every few seconds. That kind of horizon doesn't remove dead
- * keys before their usual time. Not thread-safe.
+ * <em>waiting</em> for a higher horizon, so their highest version is proposed every few seconds. A horizon that was
+ * proposed only for waiting keys doesn't remove dead keys before their usual time. Not thread-safe.
  */
 @NullMarked
 public final class MemoryTrimmer {
@@ -405,8 +405,8 @@ public final class MemoryTrimmer {
     }
 
     /**
-     * Returns as many of the listed entries, oldest first, as must be evicted to remove the excess. Entries of other
-     * caches are skipped.
+     * Returns as many of the listed entries, oldest first, as must be evicted to remove the excess, but stops once they
+     * add up to {@link #MAX_ROUND_BYTES}. Entries of other caches are skipped.
      */
     private static List<MemoryUsage.Entry> covering(List<MemoryUsage.Entry> named, Excess excess) {
         List<MemoryUsage.Entry> oldest = named.stream()
@@ -416,7 +416,8 @@ public final class MemoryTrimmer {
         int count = 0;
         for (long sum = 0; count < oldest.size() && sum < Math.min(excess.bytes(), MAX_ROUND_BYTES); count++) {
             long bytes = oldest.get(count).bytes();
-            // The margin below the threshold only saves rounds, so don't evict an entry larger than the margin for it.
+            // Once the threshold is met, further evictions only create a margin that saves rounds. That isn't worth an
+            // entry that is larger than the whole margin.
             if (sum >= excess.leastBytes() && bytes > excess.bytes() - excess.leastBytes()) {
                 break;
             }
@@ -435,8 +436,8 @@ public final class MemoryTrimmer {
         dueNanos = now + (unanswered.isEmpty() ? ANSWER_NANOS : HURRIED_ANSWER_NANOS);
         used.clear();
         setToMembers(unanswered);
-        // If as many entries as the cache holds were spared in a row, all are in use. The value -1 makes this round
-        // evict its candidates anyway.
+        // After MAX_SPARED entries in a row were spared, or as many as the cache holds, assume that all are in use. The
+        // value -1 makes this round evict its candidates anyway.
         long entries = wanted.map(excess -> excess.cache().entries()).orElse(0L);
         sparedInRow = sparedInRow >= Math.min(entries, MAX_SPARED) && !candidates.isEmpty() ? -1 : sparedInRow;
         wanted = room.largestExcess();
@@ -491,8 +492,8 @@ public final class MemoryTrimmer {
     }
 
     /**
-     * Handles the answer to an eviction, and frees this member's copy of the evicted key. Returns false if the call is
-     * not one of this trimmer's evictions.
+     * Handles the answer to an eviction, and frees this member's copy of the key if that is a saved tombstone that no
+     * call needs. Returns false if the call is not one of this trimmer's evictions.
      */
     public boolean completed(long call, Answer answer, long now) {
         Bytes key = call > FIRST_CALL ? evicting.remove(call) : null;

@@ -11,8 +11,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hides loaded values that may be outdated because the cluster may have lost writes. It filters the reads of main
- * memory by a key's <em>home</em>, the member that serves the key to the other nodes.
+ * Hides loaded values (those that a cache's loader has produced) that may be outdated because the cluster may have lost
+ * writes. It filters the reads of main memory by a key's <em>home</em>, the member that serves the key to the other
+ * nodes.
  *
  * <p>A lost write may have been the removal of any loaded value with a version below {@link Context#outdatedBelow}.
  * Such a value is therefore passed on as expired, so that it is loaded again, unless its cache has the option
@@ -49,8 +50,9 @@ final class OutdatedValues {
         }
         MemoryValue old = fetched.value();
         if (WriteRules.isClaim(old)) {
-            // End this claim, which marks a load in progress (see ClaimRules). A lost removal may already have ended
-            // it, and the load would then cache outdated data under a new version.
+            // End this claim, which marks a load in progress (see ClaimRules). One of the lost writes may have been a
+            // removal that ended the claim. If the claim stayed, its load could cache outdated data under a new
+            // version.
             home.accept(read, withExpiry(old, 0));
         } else if (old.deleted() || !CacheKeys.isLoaded(read.key(), old.value())) {
             home.accept(read, answer);

@@ -47,8 +47,8 @@ public final class RecentWrites {
 
     /**
      * The prefix that is added to the idempotency key of a write that was rolled back, so that no release, however old,
-     * treats the write as done. Such a record's fingerprint is the hash of the written value, and its flag says whether
-     * a later write had replaced that value.
+     * treats the write as done. Such a record's fingerprint is the hash of the written value, and its {@code deleted}
+     * flag says whether a later write had replaced that value.
      */
     static final String TAKEN_BACK = "!";
 
@@ -86,8 +86,8 @@ public final class RecentWrites {
     }
 
     /**
-     * Returns the version after which no client's mark has been displaced. If a client's write would have a higher
-     * version and its mark is missing, the write was not applied.
+     * Returns a version that is at least as high as that of every displaced mark. If a client's write would have a
+     * higher version and its mark is missing, the write was not applied.
      */
     static long knownAfter(List<RecentWrite> recent) {
         int gap = indexOf(recent, RecentWrites::isGap);

@@ -25,8 +25,8 @@ public record Retention(OptionalLong maxStoredBytes, Optional<Boolean> keepLoade
             "(?: maxStoredBytes=([0-9]{1,18}|" + Long.MAX_VALUE + "))?(?: keepLoaded=(true|false))?\\z");
 
     /**
-     * The largest bound that {@link #OPTIONS} can parse. No memory is that large, so a higher bound is stored as
-     * unlimited.
+     * The largest finite bound that {@link #OPTIONS} can parse. No memory is that large, so a higher bound is stored as
+     * {@link Long#MAX_VALUE}, which means unlimited.
      */
     private static final long MAX_BOUND = 999_999_999_999_999_999L;
 

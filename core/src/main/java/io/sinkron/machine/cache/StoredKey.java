@@ -19,7 +19,7 @@ final class StoredKey extends ImageElement<StoredKey> {
     final Bytes key;
     MemoryValue value = MemoryValue.ABSENT;
 
-    /** When the value or its idempotency keys expire, in cluster time; 0 for never. */
+    /** The cluster time at which the value or its idempotency keys expire; 0 for never. */
     long endMillis;
 
     /**

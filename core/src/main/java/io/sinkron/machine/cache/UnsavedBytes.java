@@ -71,8 +71,9 @@ final class UnsavedBytes {
     }
 
     /**
-     * Returns by how many bytes this member's unsaved values may enlarge the replicated state. There is no limit if the
-     * state is full, because a write that would enlarge it is then refused, and shouldn't wait first.
+     * Returns by how many bytes this member's unsaved values may enlarge the replicated state. There is no limit with
+     * an external store. Nor is there one while the state is full, because a write that would enlarge it is then
+     * refused, and shouldn't wait first.
      */
     private long share() {
         return context.isMemoryExternal || context.fullAt > 0
