@@ -3,8 +3,10 @@ package io.sinkron.machine.client;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The limits and timeouts of the client protocol, which clients and members share. A request or command is
- * <em>open</em> until it has been answered.
+ * The limits and timeouts of the client protocol, which clients and members share. A <em>command</em>, such as a lock
+ * operation, goes into the replicated log ({@link ClientMessage.Propose}). A <em>request</em>, such as a send to a
+ * queue, is a call that the member makes for the client ({@link ClientMessage.Request}). Both are <em>open</em> until
+ * they have been answered.
  */
 @NullMarked
 public final class ClientLimits {
@@ -21,14 +23,14 @@ public final class ClientLimits {
     public static final int OPEN_RECEIVES = SUBSCRIPTIONS + 1_024;
 
     /**
-     * How many reads of a single lock may be open beyond the limit on open calls, so that a flood of sends can't block
-     * them.
+     * How far requests that read a single lock may exceed {@link #OPEN_CALLS}, so that a flood of sends to queues can't
+     * block them.
      */
     public static final int LOCK_READS = 64;
 
     /**
-     * How many settlements (requests that end or extend deliveries, such as acknowledgements) may be open beyond the
-     * limit on open calls. {@link #SETTLEMENT_BYTES} is the corresponding allowance in bytes.
+     * How many settlements (requests that end or extend deliveries, such as acknowledgements) may be open beyond
+     * {@link #OPEN_CALLS}. {@link #SETTLEMENT_BYTES} is the corresponding allowance in bytes.
      */
     public static final int SETTLEMENTS = 4_096;
 
@@ -44,15 +46,20 @@ public final class ClientLimits {
     public static final int OPEN_LISTINGS = 16;
 
     /**
-     * Once a client has this many bytes of long answers that it has not confirmed, its member sends
-     * {@link ClientMessage.Returned} instead of further long answers.
+     * Limits the long answers to queue receives and peeks whose arrival a client has not confirmed. Once they add up to
+     * this many bytes, the member sends {@link ClientMessage.Returned} instead of further such answers.
      */
     public static final int UNCONFIRMED_BYTES = 16 << 20;
 
-    /** The size from which an answer counts towards {@link #UNCONFIRMED_BYTES}. */
+    /**
+     * The size from which the answer to a queue receive or peek is long, and counts towards {@link #UNCONFIRMED_BYTES}.
+     */
     public static final int LONG_ANSWER_BYTES = 1_024;
 
-    /** The largest difference between the sequence numbers of a client's oldest open command and a new one. */
+    /**
+     * The largest difference between the sequence numbers of a client's oldest open command and a new one.
+     * Cancellations may go beyond it.
+     */
     public static final int WINDOW = 32_768;
 
     /** The longest timeout that a member accepts for a request. A client shortens longer timeouts to this. */
