@@ -8,9 +8,9 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Performs the side effects ({@link NodeEffect}) that a member's state machine asks for, such as sending a message or
- * writing to the log. The driver is the event loop in production, and the simulator in tests. Only {@link #perform}
- * dispatches on the type of an effect, so no driver can overlook one. The methods must not block; their results are
- * passed back to the node as {@link Input}s.
+ * writing to the log. The driver is the event loop in production, and the simulator in tests. {@link #perform} passes
+ * each effect to the method for its type. The methods must not block; their results are passed back to the node as
+ * {@link Input}s.
  */
 @NullMarked
 public interface Driver extends ClientDriver {

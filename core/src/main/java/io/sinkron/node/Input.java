@@ -43,9 +43,9 @@ public sealed interface Input
     record Cancel(long call) implements Input {}
 
     /**
-     * Begins a graceful shutdown: the node accepts no more calls, and hands over its leadership, queues, cache entries
-     * and lease. The call is completed with {@link io.sinkron.machine.cache.CacheAnswer.Flushed} when no other node
-     * needs this one, or after {@code patienceNanos} at the latest. The process may then exit.
+     * Begins a graceful shutdown: the node accepts no more calls. A member also hands over its leadership, queues,
+     * cache entries and lease. The call is completed with {@link io.sinkron.machine.cache.CacheAnswer.Flushed} when no
+     * other node needs this one, or after {@code patienceNanos} at the latest. The process may then exit.
      */
     record Shutdown(long call, long patienceNanos) implements Input {}
 

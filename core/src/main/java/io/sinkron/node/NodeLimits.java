@@ -22,8 +22,9 @@ import org.jspecify.annotations.NullMarked;
  *     this, the log must grow by that snapshot's size. Default 64 MiB
  * @param maxLogBytes the maximum size of the log after the last snapshot, which matters when snapshots can't keep up
  *     with writes. At this size, a leader refuses proposals and a follower accepts no entries until the next snapshot
- *     is done. Default 512 MiB; must exceed {@code snapshotAfterBytes} and the uncommitted entries together. The limit
- *     rises if the last snapshot was larger than {@code snapshotAfterBytes}, and is at least twice that snapshot's size
+ *     is done. Default 512 MiB; must exceed the sum of {@code snapshotAfterBytes}, {@code maxCommandBytes} and Raft's
+ *     {@code maxUncommittedBytes}. The limit rises if the last snapshot was larger than {@code snapshotAfterBytes}, and
+ *     is at least twice that snapshot's size
  * @param stateBudgetBytes how much of this node's heap the replicated state may use. The cluster applies the smallest
  *     budget of all members. Unbounded by default, because {@code Sinkron} itself sets it to a fraction of the heap
  */

@@ -10,9 +10,10 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Decides when to raise the feature level automatically. Every member of the Raft group must support the new level,
- * even a member that is down: if it returned with an older release, it could not read what was written meanwhile. A
- * member reports the highest level that it supports when it enters the {@link View}, the list of live members.
+ * Decides when to automatically raise the feature level, the number that selects the cluster's rules and data formats.
+ * Every member of the Raft group must support the new level, even a member that is down: if it returned with an older
+ * release, it could not read what was written meanwhile. A member reports the highest level that it supports when it
+ * enters the {@link View}, the list of live members.
  *
  * <p>Once the level is raised, a rollback to the older release is impossible. All members must therefore first have
  * been in the view with the new release for a configured delay, without interruption. Every member measures that time,
@@ -48,7 +49,7 @@ public final class FeatureLevelKeeper {
         count(now);
     }
 
-    /** Sets the active view. */
+    /** Sets the view that is currently in force. */
     public void observe(View view, long now) {
         if (view.epoch() != active.epoch()) {
             active = view;

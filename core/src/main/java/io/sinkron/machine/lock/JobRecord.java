@@ -17,7 +17,7 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>A <em>tick</em> is the scheduled time that identifies one run. An <em>instance</em> is a process that schedules
  * the job; it announces its next tick in a {@link JobPlan}, and reports its runs. A tick is <em>covered</em> if it
- * doesn't count as missed, because a run has happened since or the tick is excused.
+ * doesn't count as missed, because a run has happened since or the tick is excused (see {@link #excusedMillis}).
  *
  * <p>Values named {@code stamp} are in cluster time. All other times come from wall clocks, as the ticks do, because
  * cluster time may lag behind the wall clocks.
@@ -25,8 +25,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class JobRecord extends ImageList.ImageElement<JobRecord> {
     /**
-     * How long a due tick, a stopped run or a requested rerun may wait for an instance to run it. After this time, the
-     * job counts as overdue or failing, or the request expires.
+     * How long the instances have to start a run. After this time, a due tick makes the job overdue, a stopped run that
+     * was not repeated makes it failing, and an operator's request for a rerun expires.
      */
     private static final long GRACE_MILLIS = 60_000;
 
@@ -238,16 +238,17 @@ final class JobRecord extends ImageList.ImageElement<JobRecord> {
     private boolean hasUnreportedRun(LockUse lock, long stamp) {
         long usedStamp = lock.lastTick().map(LastTick::beganMillis).orElse(0L);
         boolean maySoonReport = !lock.isFree() && stamp - usedStamp < UNREPORTED_MILLIS;
-        // An outage can make the lock record a tick long after the success of that same run was reported.
+        // If the last reported run succeeded and has the lock's tick, that tick is reported, even if an outage made the
+        // lock record it much later.
         boolean isReported = last.filter(run -> run.outcome() == Outcome.SUCCEEDED && run.tick() == lock.tick())
                 .isPresent();
-        // A new timer records the millisecond before its first tick. An outage can delay that command too, so a tick
-        // that precedes the reported one doesn't indicate an unreported run.
+        // When a job first runs, its lock records a placeholder tick just before the run's own (see FirstTick), and an
+        // outage can delay that too. A tick before the reported one therefore doesn't indicate an unreported run.
         boolean isEarlier = last.filter(run -> run.tick() > lock.tick()).isPresent();
         return usedStamp - runStamp > UNREPORTED_MILLIS && !maySoonReport && !isReported && !isEarlier;
     }
 
-    /** Returns when the next run should start; {@link Long#MAX_VALUE} if none is expected. */
+    /** Returns the time by which the next run should have started; {@link Long#MAX_VALUE} if none is expected. */
     private long expectedMillis(LockUse lock) {
         long covered = coveredMillis(lock);
         if (plan.periodMillis() > 0) {
@@ -255,8 +256,8 @@ final class JobRecord extends ImageList.ImageElement<JobRecord> {
         } else if (missedTick > covered) {
             return missedTick;
         }
-        // If the announced tick is already covered, expect a run from the covered time on, because a live instance
-        // would soon announce its next tick.
+        // No run is expected if the lock has already recorded the announced tick. If that tick is covered for another
+        // reason, the end of the covered time is used, because a live instance would soon announce a later tick.
         return plan.nextMillis() > Math.max(0, lock.tick()) ? Math.max(plan.nextMillis(), covered) : Long.MAX_VALUE;
     }
 

@@ -64,7 +64,8 @@ final class JobTable {
     }
 
     /**
-     * Records a job's schedule, and its run if the report has one.
+     * Records a job's schedule, and its run if the report has one. The schedule is ignored if it comes with an outdated
+     * report of a run.
      *
      * @param lastToken an upper bound for the fencing tokens issued so far. A run with a greater token is ignored,
      *     because it would hide the reports of all later runs
@@ -155,8 +156,8 @@ final class JobTable {
     }
 
     /**
-     * Closes an open request for a rerun when the job's lock is granted. If the grant repeats the last tick, the
-     * recorded tick is set back by one, so that the rerun is treated like the tick's first run.
+     * Closes an open request for a rerun when the job's lock is granted for a tick. If the grant repeats the last tick,
+     * the recorded tick is set back by one, so that the rerun is treated like the tick's first run.
      */
     void granted(String name, long tick, long stamp) {
         JobRecord job = byName.get(name);

@@ -75,7 +75,7 @@ final class TickTable {
         add(new OfTick(tick, Optional.of(grant), forget(tick.name())));
     }
 
-    /** Records a lock's last tick for good, as when its job has finished. {@link #giveBack} can't undo this. */
+    /** Records a lock's last tick, as when its job has finished, in a way that {@link #giveBack} can't undo. */
     void finished(LastTick tick) {
         forget(tick.name());
         add(new OfTick(tick, Optional.empty(), Optional.empty()));
@@ -114,8 +114,8 @@ final class TickTable {
     }
 
     /**
-     * Returns up to {@code limit} ticks, in order of their names, whose names have the prefix and sort after
-     * {@code after}.
+     * Returns the last ticks of up to {@code limit} locks whose names have the prefix and sort after {@code after}, in
+     * order of those names.
      */
     List<LastTick> page(String prefix, String after, int limit) {
         SortedMap<String, Entry> rest =

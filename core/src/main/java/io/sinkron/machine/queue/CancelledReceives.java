@@ -9,10 +9,10 @@ import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Delays the answer to a cancelled receive until any messages that it still gets have been returned to their queue. The
- * call that returns them is a <em>give-back</em>. The caller closes its session only after this answer. Otherwise the
- * end of the session could overtake the give-back, and the queue would treat the messages as those of a crashed
- * consumer. Not thread-safe.
+ * Delays the answer to a cancelled receive until any messages that it still gets have been returned to their queue, for
+ * at most {@link #PATIENCE_NANOS}. The call that returns them is a <em>give-back</em>. The caller closes its session
+ * only after this answer. Otherwise the end of the session could overtake the give-back, and the queue would treat the
+ * messages as those of a crashed consumer. Not thread-safe.
  */
 @NullMarked
 final class CancelledReceives {
@@ -33,7 +33,10 @@ final class CancelledReceives {
         this.out = out;
     }
 
-    /** Delays the answer to a receive that is being cancelled, if it belongs to a session and has already been sent. */
+    /**
+     * Delays the answer to a receive that is being cancelled, if it belongs to a session and has already been sent to
+     * the queue's owner or proposed to the log.
+     */
     void add(OpenCall call, long now) {
         boolean hasLeft = call.stage == OpenCall.Stage.SENT || call.stage == OpenCall.Stage.PROPOSED;
         if (hasLeft && !call.request.isDequeueOf("")) {
@@ -45,7 +48,7 @@ final class CancelledReceives {
         return delayed.containsKey(call);
     }
 
-    /** Lets the answer of a receive wait for the call that gives its messages back. */
+    /** Makes a receive's delayed answer, if it has one, wait for the end of this give-back. */
     void givesBack(OpenCall giveBack, OpenCall receive) {
         if (contains(receive)) {
             byGiveBack.put(giveBack, receive);

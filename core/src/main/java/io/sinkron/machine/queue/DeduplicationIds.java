@@ -53,7 +53,10 @@ final class DeduplicationIds {
     private static final int BLOCK_ENTRIES = 16;
     private static final int MIN_SLOTS = 8;
 
-    /** An entry's position is its running number modulo this value, which is far more entries than a queue can hold. */
+    /**
+     * Positions, by which the hash table refers to entries, wrap around after this many entries. That is far more than
+     * a queue can hold.
+     */
     private static final long POSITIONS = 1 << 30;
 
     private static final int[] NO_SLOTS = new int[0];
@@ -66,7 +69,7 @@ final class DeduplicationIds {
     private static final class Block extends ImageElement<Block> {
         byte[] entries = new byte[0];
 
-        /** How many entries were removed from its front. */
+        /** How many entries were removed from the front of this block. */
         int removed;
 
         int end() {
@@ -96,7 +99,7 @@ final class DeduplicationIds {
         this.blocks = new ImageList<>(walk, block -> writer.accept(Bytes.wrap(block.entries), block.number()));
     }
 
-    /** Returns the heap that the ids occupy. */
+    /** Returns an estimate of the heap that the ids occupy. */
     long bytes() {
         return size == 0 ? 0 : FIRST_BYTES + (long) ID_BYTES * size;
     }

@@ -61,7 +61,10 @@ final class DeliveryHolders {
 
     private final BySession<String> queues = new BySession<>();
 
-    /** The ended sessions whose known queues may not all have been asked to return their deliveries yet. */
+    /**
+     * The ended sessions that {@link #poll} still has to handle, by asking each queue that {@link #queues} lists for
+     * the session to return its deliveries.
+     */
     private final Set<String> ending = new LinkedHashSet<>();
 
     /** The sessions that have ended most recently, numbered consecutively. */
@@ -134,8 +137,8 @@ final class DeliveryHolders {
     }
 
     /**
-     * Sets the complete list of sessions that hold deliveries of a queue. The queue is then no longer uncertain, unless
-     * there are too many sessions to track.
+     * Sets the complete list of sessions that hold deliveries of a queue. The queue is then no longer uncertain. Does
+     * nothing if there are too many sessions to track.
      */
     void learn(String queue, Set<String> holders) {
         if (holders.size() <= MAX_SESSIONS_OF_QUEUE) {

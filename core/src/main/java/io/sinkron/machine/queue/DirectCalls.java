@@ -240,8 +240,9 @@ final class DirectCalls {
     }
 
     /**
-     * Returns the store operation for a call. A member's own plain send isn't remembered by the store, because the log
-     * applies each command only once, and no client can repeat the send.
+     * Returns the store operation for a call. The store is told not to remember a send that only adds messages (see
+     * {@link QueueRequest#isOnlyAdding}) and isn't relayed for a client. The log applies each command only once, so
+     * such a send can't be repeated.
      */
     private QueueOp operation(OpenCall call) {
         if (call.request instanceof QueueRequest.Dequeue dequeue) {

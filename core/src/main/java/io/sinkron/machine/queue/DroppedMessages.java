@@ -11,9 +11,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Counts the messages that a store has dropped because their queues have no dead-letter queue, and reports them as
- * findings. A queue is forgotten 15 minutes after its last drop. The counts are not part of the replicated state. Not
- * thread-safe.
+ * Counts the messages that a store has dropped because their queues have no dead-letter queue, and reports them to
+ * operators as {@link Finding}s. A queue is forgotten 15 minutes after its last drop. The counts are not part of the
+ * replicated state. Not thread-safe.
  */
 @NullMarked
 public final class DroppedMessages {

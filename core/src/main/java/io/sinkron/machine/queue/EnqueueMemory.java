@@ -22,16 +22,16 @@ import org.jspecify.annotations.Nullable;
  * <em>settled</em>, which means that its caller has the answer, but at most for an hour. {@link QueueTable} applies the
  * rules.
  *
- * <p>At feature level 1, deduplication ids are kept as text. From level 2 on, they are hashed. The ids of messages that
- * were moved here from another queue are then kept separately, because the queue's deduplication window doesn't apply
- * to them. Not thread-safe.
+ * <p>At feature level 1, deduplication ids are kept as text. From level 2 on, they are hashed. The deduplication ids of
+ * messages that were moved here from another queue are then kept separately, because the queue's deduplication window
+ * doesn't apply to them. Not thread-safe.
  */
 @NullMarked
 final class EnqueueMemory {
     /** The time that is returned if there is no entry. It is later than every real time. */
     static final long NEVER = Long.MAX_VALUE;
 
-    /** How long idempotency keys and the ids of moved messages live. */
+    /** How long idempotency keys, deduplication ids kept as text, and those of moved messages are remembered. */
     private static final long DAY_MILLIS = 86_400_000;
 
     /** How long a nonce is remembered if its enqueue is never settled. */
@@ -83,8 +83,8 @@ final class EnqueueMemory {
     }
 
     /**
-     * Sets how long deduplication ids are remembered, including those already stored. Extending the window doesn't
-     * revive ids that have expired.
+     * Sets how long hashed deduplication ids are remembered, except those of moved messages. This also applies to ids
+     * that are already stored. Extending the window doesn't revive ids that have expired.
      */
     void window(long millis, long now) {
         if (millis > windowMillis) {
@@ -124,7 +124,10 @@ final class EnqueueMemory {
         }
     }
 
-    /** Returns the answer that the same request got before; null for a new request. */
+    /**
+     * Returns the remembered answer for an enqueue's nonce or idempotency key; null if there is none. Returns an
+     * {@link QueueAnswer.IdempotencyMismatch} if the key was used for a different enqueue.
+     */
     @Nullable
     QueueAnswer firstAnswer(QueueOp.Enqueue op, long now) {
         QueueOp.Remember remember = op.remember().orElse(null);
@@ -207,7 +210,7 @@ final class EnqueueMemory {
         }
     }
 
-    /** Resets this to the memory of a queue that was never created. */
+    /** Removes all entries, and restores the default deduplication window. */
     void clear() {
         textIds.clear();
         ids.clear();

@@ -17,7 +17,10 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class OrphanedReceives {
-    /** The orphaned receives of each former owner, all from this node's last stream of requests to that owner. */
+    /**
+     * The orphaned receives of each former owner. A node sends its requests to an owner in a numbered sequence, called
+     * a <em>stream</em>. Only the receives of the last stream that left orphans are kept.
+     */
     private final Map<NodeId, Ended> byOwner = new TreeMap<>();
 
     /** @param queues the queue of each receive, by the receive's sequence number within the stream */
@@ -40,7 +43,8 @@ final class OrphanedReceives {
         }
         byOwner.forEach((owner, ended) -> {
             if (view.has(owner, ended.target) && !before.has(owner, ended.target)) {
-                // Cancelling a finished request makes the owner resend its reply, unless a new stream has begun since.
+                // Ask for the replies by cancelling the receives: an owner answers the cancellation of a finished
+                // request by resending its reply, unless a new stream has begun since.
                 List<Long> cancelled = List.copyOf(ended.queues.keySet());
                 out.add(new QueueEffect.Send(
                         owner,

@@ -20,7 +20,10 @@ final class RelayedReceives {
     private final QueueOwner owner;
     private final OwnerState state;
 
-    /** The receives in progress, by {@link Relay#key}. An abandoned receive stays until {@link #tick} removes it. */
+    /**
+     * The receives in progress, by {@link Relay#key}. One that finishes without a call of {@link #ended} stays until
+     * {@link #tick} removes it.
+     */
     private final Map<Long, Work> open = new HashMap<>();
 
     /** The receives that have delivered messages, by {@link Relay#key}, the oldest first. */
@@ -36,7 +39,10 @@ final class RelayedReceives {
         this.state = state;
     }
 
-    /** Registers a receive, and undoes its earlier attempts. Returns false if a later attempt has already arrived. */
+    /**
+     * Registers a request if it is relayed for a client, and undoes its earlier attempts. Returns false if a later
+     * attempt has already arrived, in which case this one must not run.
+     */
     boolean begins(Work work) {
         if (work.relay.isEmpty()) {
             return true;

@@ -45,8 +45,8 @@ final class Removal {
     }
 
     /**
-     * Returns the next operation to run. Unless {@link #prepared} then gets its answer, the following step is a new
-     * look, so the request starts over if the store fails or another owner intervenes.
+     * Returns the next operation to run, and resets the following one to a look. Only {@link #prepared} chooses a
+     * different one, so the request starts over if an answer is lost, for example because the store fails.
      */
     QueueOp takeStep() {
         QueueOp step = next;
@@ -67,7 +67,8 @@ final class Removal {
             discarded += forget.ids().size();
             return Optional.empty();
         }
-        // The store lists dead letters only if there is no redriven message, so checking the first is enough.
+        // A look can also list dead letters that wait for their dead-letter queue, but only if there is no redriven
+        // message. Checking the first message is therefore enough.
         List<Move> moves = answer instanceof QueueAnswer.Moves page ? page.moves() : List.of();
         if (moves.isEmpty() || moves.get(0).isDead()) {
             next = last;

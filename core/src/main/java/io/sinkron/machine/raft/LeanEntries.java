@@ -68,8 +68,8 @@ final class LeanEntries {
     }
 
     /**
-     * Sends a notice if the follower waits for a lean entry, and more of the entries that were sent to it are committed
-     * than it has been told.
+     * Sends the follower a {@link CommitNotice} if it hasn't yet been told of a commit that it waits for. The notice
+     * covers only entries that were already sent to the follower.
      */
     void announce(Progress peer) {
         long commit = Math.min(state.commitIndex(), peer.next() - 1);

@@ -29,9 +29,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Sends a client's commands to the replicated log, and tracks them until they are answered. The client numbers its
- * commands itself, and its member only forwards them to the leader. A command therefore keeps its id when it is resent
- * through another member: it takes effect once, and a waiting acquire keeps its place in the lock's queue.
+ * Sends a client's commands, such as lock acquires and releases, to the replicated log, and tracks them until they are
+ * answered. The client numbers its commands itself, and its member only forwards them to the leader. A command
+ * therefore keeps its id when it is resent through another member: it takes effect once, and a waiting acquire keeps
+ * its place in the lock's queue.
  *
  * <p>Each command carries an <em>expiry</em>, a cluster time after which it is not applied. The replicated state
  * forgets the client when the latest expiry has passed. Expiries never decrease from one command to the next, so a
@@ -40,8 +41,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class ClientCommands implements Route {
     /**
-     * How long a command stays valid after its call's deadline, to allow for error in the client's estimate of cluster
-     * time.
+     * The time that is added to a call's deadline to get its command's expiry, to allow for error in the client's
+     * estimate of cluster time.
      */
     private static final long MARGIN_MILLIS = 15_000;
 
@@ -58,8 +59,8 @@ final class ClientCommands implements Route {
     private static final long STEP_MILLIS = 10_000;
 
     /**
-     * The furthest deadline that an expiry covers. A client that waits longer for a lock sends a command with a later
-     * expiry when half of this time is left.
+     * How far ahead a call's deadline is taken into account for an expiry. A client that waits longer for a lock sends
+     * a command with a later expiry when half of this time is left.
      */
     private static final long HORIZON_NANOS = Duration.ofMinutes(20).toNanos();
 
@@ -153,7 +154,7 @@ final class ClientCommands implements Route {
         }
     }
 
-    /** Returns a command's expiry, which is fixed when the command is first sent. */
+    /** Returns the expiry that a command was given when it was first sent, or assigns one if this is the first time. */
     private long until(Command command, long now) {
         long sequence = command.id().sequence();
         if (sequence > lastSent) {
@@ -285,8 +286,8 @@ final class ClientCommands implements Route {
     }
 
     /**
-     * Extends the client's expiry while acquires are waiting, by sending an otherwise harmless command. The replicated
-     * state would otherwise forget the client and end its waits.
+     * Sends a command that has no effect except for its later expiry, if the latest expiry is near and an acquire may
+     * wait beyond it. The replicated state would otherwise forget the client and end its waits.
      */
     private void renew(long now) {
         boolean isSoon = lastUntilMillis - link.clusterMillis(now) < HORIZON_NANOS / 2 / 1_000_000;

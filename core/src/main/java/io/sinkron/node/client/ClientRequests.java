@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * next member, provided that the first attempt can do no harm however late it takes effect. Other calls, such as a
  * purge, then fail with an unknown outcome.
  *
- * <p>The client <em>confirms</em> the answers to sends, and large answers, so that the cluster can stop remembering
- * those sends and can limit the data in transit. Uses no threads, clocks or I/O.
+ * <p>The client <em>confirms</em> the answers to queue sends, and large answers, so that the cluster can stop
+ * remembering those sends and can limit the data in transit. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class ClientRequests {
@@ -339,7 +339,8 @@ final class ClientRequests {
     }
 
     /**
-     * Returns messages to their queue if they arrived after the receive had ended. This doesn't count as a delivery.
+     * Returns messages to their queue if they arrived after the receive had ended. The queue doesn't count them as
+     * delivered.
      */
     private void giveBack(Open open, Answer answer, long now) {
         if (open.request instanceof ClientRequest.ToQueue to
@@ -462,7 +463,8 @@ final class ClientRequests {
     }
 
     /**
-     * Whether all requests that are open at the member are read-only, so that the client can disconnect without harm.
+     * Whether the client can disconnect without harm, because the only requests open at the member are those whose
+     * answers may safely be lost, such as reads and keepalives.
      */
     boolean isDrained() {
         return sent.values().stream().allMatch(open -> isHarmless(open.request) && !open.request.isReceive());

@@ -14,7 +14,9 @@ final class Liveness {
     private static final long PATIENCE_NANOS = Duration.ofSeconds(2).toNanos();
     private static final long LEAST_PATIENCE_NANOS = Duration.ofMillis(150).toNanos();
 
-    /** How long a request may go unanswered before the client pings the member to check that it is alive. */
+    /**
+     * The longest time that a request may go unanswered before the client pings the member to check that it is alive.
+     */
     private static final long QUIET_NANOS = Duration.ofMillis(250).toNanos();
 
     private long pingAtNanos;
@@ -38,8 +40,8 @@ final class Liveness {
     }
 
     /**
-     * Temporarily shortens the patience for a session keepalive that must be answered within {@code nanos}. If the
-     * member is dead, enough time is then left to send the keepalive to another one.
+     * Temporarily shortens the patience, if necessary, for a session keepalive that must be answered within
+     * {@code nanos}. If the member is dead, enough time is then left to send the keepalive to another one.
      */
     void keepAliveWithin(long nanos, long now) {
         long wanted = Math.max(LEAST_PATIENCE_NANOS, nanos / 2);

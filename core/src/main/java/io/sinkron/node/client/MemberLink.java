@@ -64,7 +64,10 @@ final class MemberLink {
         /** The client has abandoned a move and stays with its member, so calls may be sent again. */
         void stayed(long now);
 
-        /** The connection ends. If it still works, messages that are sent within this call arrive. */
+        /**
+         * The connection is about to be closed, or has broken. The listener may still send messages during this call,
+         * but they are lost if the connection is broken.
+         */
         void disconnected(long now);
 
         /** The member has sent a new status, which {@link MemberLink#status} returns. */
@@ -188,8 +191,8 @@ final class MemberLink {
     }
 
     /**
-     * Returns why the client is not ready. While it still is, returns the reason that will apply if
-     * {@link #readyUntilNanos} passes.
+     * Returns why the client is not ready, which means that no member is serving it. If a member is serving it, returns
+     * the text to report should {@link #readyUntilNanos} pass without a reply.
      */
     List<String> reasons() {
         if (isConnected()) {
@@ -376,9 +379,9 @@ final class MemberLink {
         outputs.publish(new NodeEvent.Disconnected(status.member(), reason));
         readyUntilNanos = earlier(readyUntilNanos, isInOrder ? now + MOVE_NANOS : now);
         search.greet(now);
-        // Give an earlier connection attempt a head start only if its connection is already open. An attempt that is
-        // still connecting may hang for a long time, for example if the member's own address is unreachable behind a
-        // load balancer.
+        // If a connection to another member is already open, give that member time to answer before trying others.
+        // Don't wait for an attempt that is still connecting, because it may hang for a long time, for example if the
+        // member's own address is unreachable behind a load balancer.
         if (search.hasOpenAttempt()) {
             search.begin(stagger(now), now);
         } else {
@@ -404,7 +407,7 @@ final class MemberLink {
 
     // Time
 
-    /** Closes the connection and any connection attempts that have been silent for too long. */
+    /** Leaves the member if it has been silent for too long, and closes connection attempts that have timed out. */
     void tick(long heardUntil, long now) {
         search.tick(heardUntil, now);
         if (isConnected() && liveness.isSilent(heardUntil, now)) {
@@ -455,8 +458,9 @@ final class MemberLink {
     }
 
     /**
-     * Starts a connection attempt to the client's preferred member, unless that is the current one. The client moves
-     * only once the attempt has succeeded, because the address may be unreachable from here.
+     * Starts a connection attempt to the client's preferred member, unless that is the current one or another attempt
+     * is in progress. The client moves only once the attempt has succeeded, because the address may be unreachable from
+     * here.
      */
     private void spread(long now) {
         List<String> preferred = search.preferred(status);
