@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The options of a client; {@link Sinkron#client} returns their builder. A client needs {@link #servers}.
  * An option that is not set has its default. Not thread-safe.
  *
- * <p>Internal: applications name {@link Sinkron.ClientBuilder}, whose page shows these options.
+ * <p>Internal: applications use the subclass {@link Sinkron.ClientBuilder}, whose Javadoc shows these options.
  *
  * @param <B> the builder, which each option returns
  * @hidden
@@ -99,7 +99,8 @@ public abstract class AbstractClientBuilder<B> {
     /**
      * Sets the name that identifies this client in session listings, deadlock reports and logs. Any number of clients
      * may have the same name: {@link io.sinkron.cluster.ClusterService#self} consists of the name's last 47 characters,
-     * a dot, and a random part. Default {@code client}.
+     * a dot, and a random part. A client with restricted rights first appends its service to the name. Default {@code
+     * client}.
      *
      * @param name 1 to 64 letters, digits, {@code .}, {@code _} and {@code -}
      * @return this builder

@@ -39,7 +39,7 @@ public final class ClusterBackup {
      * @param cluster the cluster, at any member
      * @param directory must be empty, or not exist
      * @return the index of the last log entry in the backup
-     * @throws IOException if the directory isn't empty or can't be written; no file is left then
+     * @throws IOException if the directory isn't empty or can't be written; a partial backup is deleted
      * @throws UnavailableException if the node reaches no majority, or can't write a snapshot
      */
     public static long save(ClusterService cluster, Path directory) throws IOException {
@@ -56,8 +56,8 @@ public final class ClusterBackup {
      * @param directory must be empty, or not exist
      * @param node the name of the restored node
      * @return the index of the last log entry in the backup
-     * @throws IOException if the backup is incomplete or damaged, or the directory isn't empty or can't be written; no
-     *     file is left then
+     * @throws IOException if the backup is incomplete or damaged, or the directory isn't empty or can't be written; a
+     *     partial backup is deleted
      */
     public static long save(InputStream backup, Path directory, String node) throws IOException {
         NodeId self = NodeId.of(node);

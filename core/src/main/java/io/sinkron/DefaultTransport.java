@@ -18,7 +18,7 @@ final class DefaultTransport {
 
     private DefaultTransport() {}
 
-    /** Returns a new Netty transport; empty if that module is not on the path. */
+    /** Returns a new Netty transport; empty if {@code sinkron-transport-netty} is not on the class or module path. */
     static Optional<Transport> create() {
         try {
             return Optional.of(
@@ -33,7 +33,7 @@ final class DefaultTransport {
     /**
      * Returns a new Netty transport for a client.
      *
-     * @throws IllegalArgumentException if that module is not on the path, or if an address has no port
+     * @throws IllegalArgumentException if {@code sinkron-transport-netty} is missing, or if an address has no port
      */
     static Transport toReach(Collection<String> servers) {
         for (String address : servers) {

@@ -10,7 +10,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The bytes of the replicated state by kind, and its largest queues and caches. The kinds add up to
- * {@link NodeStatus.StateUse#bytes}. Data in an external store is not counted. Immutable.
+ * {@link NodeStatus.StateUse#bytes}. Data in an external store is not counted. Where a component's description gives
+ * advice, it tells how to free that space. Immutable.
  *
  * <pre>{@code
  * StateContents contents = node.cluster().status().state().contents();
@@ -32,7 +33,7 @@ import org.jspecify.annotations.NullMarked;
  * @param largestCaches up to {@value #LARGEST} caches, the largest first; the unnamed cache has the empty name
  * @param forgottenEarly how many deduplication ids and idempotency keys the cluster has forgotten before their time,
  *     because together they may take only a third of the budget
- * @param ticks the last tick of each job of {@link io.sinkron.lock.LockOperations#runOnce}.
+ * @param ticks the record of the last run of each job of {@link io.sinkron.lock.LockOperations#runOnce}.
  *     {@linkplain io.sinkron.lock.LockAdministration#forgetTick Delete} those of jobs that run no more
  */
 @NullMarked
@@ -79,7 +80,7 @@ public record StateContents(
     }
 
     /**
-     * Creates contents without ticks.
+     * Creates contents whose {@link #ticks} component is 0.
      *
      * @param messages the bytes of messages
      * @param queues the bytes of the queues themselves

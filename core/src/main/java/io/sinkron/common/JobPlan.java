@@ -3,7 +3,8 @@ package io.sinkron.common;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * When a process that schedules a job expects the job to run next. The cluster uses this to detect overdue jobs.
+ * The expected time of a job's next run, as announced by a process that schedules the job. The cluster uses this to
+ * detect overdue jobs.
  *
  * @param nextMillis the time of the next scheduled run, in milliseconds since 1970; 0 if there is none
  * @param periodMillis the interval between runs if the job is {@linkplain #isFrequent frequent} or has no fixed times;
@@ -16,7 +17,7 @@ public record JobPlan(long nextMillis, long periodMillis) {
 
     /**
      * A job with a shorter period than this is <em>frequent</em>. To limit the writes to the log, each process reports
-     * each kind of outcome of such a job at most once in this time.
+     * at most one run of such a job per outcome (success, failure and so on) in this time.
      */
     public static final long FREQUENT_MILLIS = 5_000;
 

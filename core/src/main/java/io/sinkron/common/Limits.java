@@ -3,9 +3,9 @@ package io.sinkron.common;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The limits on callers' arguments that are checked in more than one layer, such as the API, a member that serves
- * clients, and the server. {@code docs/limits.md} lists them for users. A limit that only one class checks is declared
- * in that class.
+ * Limits, mostly on callers' arguments, that are shared by several layers, such as the API, a member that serves
+ * clients, and the server. {@code docs/limits.md} lists them for users. A limit that only one class checks is normally
+ * declared in that class.
  */
 @NullMarked
 public final class Limits {
@@ -57,8 +57,8 @@ public final class Limits {
     public static final int MAX_LOCKS_AT_ONCE = 1_000;
 
     /**
-     * The most job records that the reports of scheduled jobs may create. Operators' commands, such as a pause, may
-     * create as many again.
+     * The number of job records at which the cluster stops creating records for newly scheduled jobs. Operators'
+     * commands, such as a pause, can create records up to twice this number.
      */
     public static final int MAX_JOBS = 2_000;
 

@@ -47,7 +47,7 @@ enum CronField {
             String every = parts.group(3);
             int first = from == null ? min : value(from, field);
             if (this == DAY_OF_WEEK && first == max && to == null) {
-                // Both numbers are Sunday, so 7/2 steps through the week as 0/2 does.
+                // Both 0 and 7 mean Sunday, so 7/2 steps through the week as 0/2 does.
                 first = min;
             }
             int last;

@@ -34,7 +34,7 @@ final class CronLine {
     private final BitSet months;
     private final BitSet daysOfWeek;
 
-    /** Whether both day fields are restricted, so that a day needs to match only one of them. */
+    /** Whether neither day field is a plain star. A day then needs to match only one of the two fields. */
     private final boolean isEitherDay;
 
     private final boolean isEveryHour;
@@ -96,8 +96,9 @@ final class CronLine {
     }
 
     /**
-     * Rejects a star in a day field when both day fields are restricted. That is ambiguous, because some cron
-     * implementations treat such a field as unrestricted, and then require both day fields to match.
+     * Rejects a day field that contains a star, as <code>*&#47;2</code> does. Called only if neither day field is a
+     * plain star. Such a line is ambiguous: some cron implementations require a day to match both fields, and others
+     * only one.
      */
     private static void refuseStar(CronField kind, String field) {
         if (field.contains("*")) {
@@ -108,7 +109,7 @@ final class CronLine {
         }
     }
 
-    /** Returns the first time strictly after this one. */
+    /** Returns the first time at which the line is due, strictly after the given time. */
     Instant next(Instant after) {
         return isEveryHour ? nextByRealTime(after) : nextByTimeOfDay(after);
     }
@@ -155,7 +156,7 @@ final class CronLine {
         }
     }
 
-    /** Returns the line's first local time after this one. The constructor has checked that there is one. */
+    /** Returns the first matching local time after the given one. The constructor has checked that there is one. */
     private LocalDateTime nextLocal(LocalDateTime after) {
         LocalDateTime time = after.truncatedTo(ChronoUnit.MINUTES).plusMinutes(1);
         while (true) {

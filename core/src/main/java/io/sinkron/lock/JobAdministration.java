@@ -19,8 +19,8 @@ import org.jspecify.annotations.NullMarked;
  * }</pre>
  *
  * <p>Instances report in the background, so a job never waits or fails because of its record. Up to 2,000 jobs are
- * recorded. Further jobs run without a record, and 2,000 of those can still be paused or rerun. Unless the job is paused,
- * its record expires 14 days after its last announced tick.
+ * recorded. Further jobs run without a record, and 2,000 of those can still be paused or rerun. The record of a job
+ * that is no longer scheduled expires after 14 days or more, unless the job is paused.
  *
  * <p>All calls need feature level 6, and throw an {@link IllegalArgumentException} below it. A client with restricted
  * rights needs the right to the job's lock. Thread-safe.

@@ -26,7 +26,7 @@ public record JobRun(
         OptionalLong durationMillis,
         Outcome outcome,
         String error) {
-    /** How a run has ended. */
+    /** Whether a run has ended, and how. */
     public enum Outcome {
         /** The run holds the job's lock, and has not reported an end. */
         RUNNING,

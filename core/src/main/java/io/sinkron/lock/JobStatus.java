@@ -16,8 +16,9 @@ import org.jspecify.annotations.NullMarked;
  * @param isFailing true from a failed or lost run until the next success, and if no instance has continued a stopped
  *     run within a minute
  * @param isOverdue whether a tick has not started a minute after its time, by the reader's clock, although the job's
- *     lock is free. A job with a period of less than five seconds, a {@code fixedRate} or a {@code fixedDelay} gets two
- *     periods and a minute after its last run. Ticks during a pause or a run don't count
+ *     lock is free. A job with a period of less than five seconds, or with Spring's {@code fixedRate} or
+ *     {@code fixedDelay}, is instead overdue two periods and a minute after its last run. Ticks during a pause or a run
+ *     don't count
  * @param nextDueMillis the next tick that an instance has announced; empty if there is none. For a {@code fixedRate} or
  *     {@code fixedDelay} it is the start of the next interval, and Spring may call the job later
  * @param runRequestedMillis when a {@linkplain JobAdministration#run rerun} was requested, in cluster time; empty once

@@ -12,7 +12,7 @@ public interface JobTimer extends AutoCloseable {
     /**
      * Ends the timer, and waits for its job if that is running. {@link LockHandle#isStopRequested} returns true
      * immediately, so that the job can stop early. After 30 seconds the job is interrupted, and gets one more second to
-     * return. An interrupted job doesn't count as done, even if it returns: {@code scheduleUntilDone} leaves its tick
+     * return. An interrupted job doesn't count as done, even if it returns: {@code scheduleUntilDone} leaves that run
      * to another timer, and {@code schedule} logs a warning.
      *
      * <p>A job that closes its own timer doesn't wait. Closing twice does nothing.
@@ -24,8 +24,8 @@ public interface JobTimer extends AutoCloseable {
     @FunctionalInterface
     interface Job {
         /**
-         * Does the work of one tick, on a thread of the timer's own. It may block without delaying other jobs. Set an
-         * MDC or other thread-local values here.
+         * Does the work for one scheduled time, on a thread of the timer's own. It may block without delaying other
+         * jobs. Set an MDC or other thread-local values here.
          *
          * @param due the time of the schedule for which the job runs; the same in every process
          * @param lock the job's lock, for its fencing token, {@link LockHandle#isValid} and

@@ -11,7 +11,7 @@ import org.slf4j.spi.LocationAwareLogger;
 /**
  * An SLF4J logger that never stalls a node. On one of the {@link ServingThreads}, it passes each line to the
  * {@link LogWriter}. On any other thread, such as that of a caller or a handler, it writes the line at once, so that
- * the line has that thread's name and diagnostic context.
+ * the line has that thread's name and diagnostic context, unless the log is {@linkplain #deferred deferred}.
  *
  * <p>The methods take SLF4J's formats, and a {@link Throwable} as the last argument. They never throw: a line that
  * fails, for example because the heap is full, is counted as dropped. Thread-safe.
@@ -90,10 +90,10 @@ public final class Log {
 
     private void write(Level level, String format, @Nullable Object[] arguments) {
         int last = arguments.length - 1;
-        // The providers in SLF4J 1.7's own package ignore the arguments of a call that names its location.
+        // Exclude the SLF4J 1.7 providers in org.slf4j.impl, whose LocationAwareLogger.log ignores the arguments.
         if (logger instanceof LocationAwareLogger aware
                 && !aware.getClass().getName().startsWith("org.slf4j.impl.")) {
-            // Lets the backend report our caller as the source of the line, instead of this class.
+            // Passing this class's name makes the backend skip its frames when it looks for the source of the line.
             Throwable cause = last >= 0 && arguments[last] instanceof Throwable thrown ? thrown : null;
             Object[] rest = Arrays.copyOf(arguments, cause == null ? last + 1 : last);
             aware.log(null, Log.class.getName(), level.toInt(), format, rest, cause);

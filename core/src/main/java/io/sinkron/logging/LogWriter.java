@@ -37,7 +37,10 @@ public final class LogWriter {
 
     private LogWriter() {}
 
-    /** Lets the writer's thread run a call of the backend. Never waits for the backend. */
+    /**
+     * Queues a call of the backend for the writer's thread, or drops it if the queue is full. Never waits for the
+     * backend.
+     */
     public static void submit(Runnable write, boolean isError) {
         synchronized (LINES) {
             if (LINES.size() < MAX_LINES + (isError ? ERROR_RESERVE : 0)) {
@@ -71,7 +74,7 @@ public final class LogWriter {
                     next.start();
                     thread = next;
                 } catch (OutOfMemoryError noThread) {
-                    // The lines wait for the next call.
+                    // The lines stay queued, and the next call of this method tries again.
                 }
             }
         }

@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  * memory has acknowledged it, and <em>unsent</em> until this class has requested its write-back.
  *
  * <p>When the unsent values exceed a quarter of a share, they are written back at once. When a share is used up, writes
- * wait until a survey finds room. After {@link #STALL_NANOS} without progress they proceed anyway: a bounded cache then
- * exceeds its bound, and a loaded value is refused. Not thread-safe.
+ * wait until a survey finds room. A write stops waiting after {@link #STALL_NANOS} without progress, or when half of
+ * its timeout has passed. It may then exceed a cache's bound, but a loaded value that still doesn't fit is refused. Not
+ * thread-safe.
  */
 @NullMarked
 final class Admission {
@@ -162,8 +163,8 @@ final class Admission {
         if (account.waiting.isEmpty()) {
             progressed(account);
         }
-        // A write that needs no room is queued directly behind its key's previous write. At the end of the queue, it
-        // would keep a frequently written key in the queue forever.
+        // A write that waits in the account of loads only to keep its order goes directly behind its key's previous
+        // write. If such writes went to the end, a frequently written key would never leave the queue.
         if (ahead != null
                 && needsNoRoom(account, call)
                 && (ahead.last.isAdmitted || ahead.last.queue == loads.waiting)) {
@@ -182,8 +183,9 @@ final class Admission {
     }
 
     /**
-     * Returns the account in which a call needs room; null if there is none. An update waits for a bounded cache only
-     * before its function has started, because waiting afterwards could force the function to run again.
+     * Returns the account in which a call may have to wait for room; null if there is none. The account of loads is
+     * returned only if it has no room for the call. An update waits for a bounded cache only before its function has
+     * started, because waiting afterwards could force the function to run again.
      */
     private @Nullable Account waitedFor(PendingCall call) {
         CacheRequest request = call.request;
@@ -281,11 +283,14 @@ final class Admission {
             return 0;
         }
         long bytes = StoredKey.bytes(request.key(), written);
-        // A value above the target would drive out all other loaded values, and then be evicted itself.
+        // A value larger than targetBytes would drive out all other loaded values, and then be evicted itself.
         return (bytes > targetBytes || !hasRoom(loads, bytes)) && !keeps(request) ? budgetBytes : 0;
     }
 
-    /** Counts a value that has just been written to its line (this member's copy of the key) as unsaved. */
+    /**
+     * Called when a value has been written to its line (this member's copy of the key). Counts the value as unsaved in
+     * the accounts that apply to it, if any.
+     */
     void written(CacheRequest request, Line line) {
         if (budgetBytes == 0 || request instanceof CacheRequest.Evict || CacheKeys.isGenerationKey(line.key)) {
             return;

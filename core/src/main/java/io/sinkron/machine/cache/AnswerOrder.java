@@ -26,13 +26,19 @@ final class AnswerOrder {
     /** Resending is considered costly if the values in the backlog have more bytes than this. */
     private static final long FEW_BYTES = 1 << 20;
 
-    /** A peer that answers within this time has no backlog. */
+    /** A peer that answers within this time is assumed to have no backlog. */
     private static final long PROMPT_NANOS = CacheOptions.RETRY_NANOS / 2;
 
-    /** A peer with a backlog may be silent for twice as long as its last answer took, but at most for this time. */
+    /**
+     * A peer with a backlog counts as having stopped answering after twice the time that its last answer took. This is
+     * the upper limit of that wait.
+     */
     private static final long MAX_SILENCE_NANOS = 3_000_000_000L;
 
-    /** How long a peer may be silent before a costly backlog is resent, unless the peer has just lost a message. */
+    /**
+     * The lower limit of the wait for a silent peer if the backlog exceeds {@link #FEW_BYTES}, unless a message to the
+     * peer seems to have just been lost.
+     */
     private static final long COSTLY_SILENCE_NANOS = 800_000_000L;
 
     /** Messages that are sent within this time of each other may be answered in any order. */
@@ -41,7 +47,7 @@ final class AnswerOrder {
     private final Map<NodeId, Peer> peers = new HashMap<>();
 
     private static final class Peer {
-        /** When the latest of the answered messages was sent. */
+        /** The latest time at which any of the answered messages was first sent. */
         long reachedNanos;
 
         long answeredNanos;

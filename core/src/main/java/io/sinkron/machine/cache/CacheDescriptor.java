@@ -46,7 +46,7 @@ public record CacheDescriptor(long generation, String format) {
                 : bytes.buffer().getLong(1);
     }
 
-    /** Whether the cache was destroyed, so that its name may be reused with any format. */
+    /** Whether the cache was destroyed at feature level 1, so that its name may be reused with any format. */
     public boolean isDestroyed() {
         return format.isEmpty();
     }

@@ -50,7 +50,7 @@ final class ChangeGaps {
         long highest;
         boolean isWatched;
 
-        /** The generation of the announcement that the writer has yet to confirm; 0 for none. */
+        /** The number (generation) of the announcement that the writer has yet to confirm; 0 for none. */
         long awaited;
 
         long awaitedNanos;
@@ -95,7 +95,10 @@ final class ChangeGaps {
         writers.entrySet().removeIf(known -> !context.view.has(known.getKey(), known.getValue().incarnation));
     }
 
-    /** Handles a writer's answer to an announcement, and reports a gap if the writer learned of it too late. */
+    /**
+     * Handles a writer's answer to an announcement, and reports a gap if the confirmation is late and the writer has
+     * written while it was awaited.
+     */
     void confirmed(NodeId from, ChangesSent answer) {
         Writer writer = writer(from);
         if (writer.awaited != 0 && answer.generation() >= writer.awaited) {

@@ -16,8 +16,8 @@ final class Charge {
     long stored;
 
     /**
-     * Whether the line was written again while its last value was being saved. Such a line may never become clean, so
-     * it doesn't count towards the backlog for which other writes wait.
+     * Whether the line was written again while its last value was being saved. Such a line may always have an unsaved
+     * value, so it doesn't count towards the soft limit of {@link UnsavedBytes}.
      */
     boolean isHot;
 

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The rules by which only one node in the cluster loads an absent key. Before it calls the loader, a node writes a
- * <em>claim</em>, which is a tombstone with an expiry. Readers see the key as absent, and other nodes that want to load
- * it see that a load is in progress. The claim is stored under the key itself, so it is ordered with all other writes
- * of the key. The loaded value is written only if the key still holds the same claim, so it never replaces a write, a
- * delete or a later claim.
+ * <em>claim</em>, which is a tombstone (the marker of a deleted key) with an expiry. Readers see the key as absent, and
+ * other nodes that want to load it see that a load is in progress. The claim is stored under the key itself, so it is
+ * ordered with all other writes of the key. The loaded value is written only if the key still holds the same claim, so
+ * it never replaces a write, a delete or a later claim.
  *
  * <p>A load that fails or finds nothing leaves a <em>note</em> for the waiting readers in the bytes of its tombstone:
  * the claim's version, followed by the failure in UTF-8. The next claim keeps the note, because some readers may not
