@@ -7,13 +7,14 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Limits the open calls and commands of a member's clients. The totals stay below the member's own limits, so that the
- * member can still make its own calls. When a total gets close to its limit, only the clients that have more than an
- * equal share are refused.
+ * Limits the open calls and commands of a member's clients. A <em>command</em>, such as a lock operation, is forwarded
+ * to the leader for the log. A <em>call</em>, such as a send to a queue or a keepalive, is made by this member on the
+ * client's behalf. The totals stay below the member's own limits, so that the member can still make its own calls. When
+ * a total gets close to its limit, only the clients that have more than an equal share are refused.
  *
- * <p>Commands have a separate total, so that a flood of sends can't keep a lock from being acquired or released.
- * Receives have one too, because they wait for a long time and must leave room for sends and acknowledgements. Uses no
- * threads, clocks or I/O.
+ * <p>Commands have a separate total, so that a flood of sends can't keep a lock from being acquired or released. Calls
+ * that receive messages have a separate total too, because they wait for a long time and must leave room for sends and
+ * acknowledgements. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class ClientLoad {
@@ -23,7 +24,8 @@ final class ClientLoad {
 
     /**
      * Once all clients together have this many calls, or {@link #BUSY_BYTES} bytes, open, each is limited to an equal
-     * share of {@link #SHARED_CALLS} or {@link #SHARED_BYTES}.
+     * share of {@link #SHARED_CALLS} or {@link #SHARED_BYTES}. Once the total has grown by that further amount, the
+     * share drops to 0.
      */
     private static final int BUSY_CALLS = 32_768;
 

@@ -41,7 +41,8 @@ public interface Host {
 
     /**
      * Reports that the member no longer waits for a client to confirm a call's answer: see
-     * {@link io.sinkron.machine.queue.QueueBroker#confirm}.
+     * {@link io.sinkron.machine.queue.QueueBroker#confirm}. {@code hasArrived} is true if the client has confirmed the
+     * answer.
      */
     void confirm(long call, boolean hasArrived);
 }

@@ -106,8 +106,8 @@ public final class StateBudget {
     /**
      * Returns how many bytes deduplication ids and idempotency keys may use.
      *
-     * @param hasRoom whether the state is below its budget. Only then is the disk budget taken into account, so that a
-     *     temporarily full disk doesn't cause all ids to be dropped
+     * @param hasRoom whether to take the disk budget into account. Pass true only while the state is below its budget,
+     *     so that a temporarily full disk doesn't cause all ids to be dropped
      */
     long idBytes(boolean hasRoom) {
         return (hasRoom ? bytes() : heapBytes) / ID_PART;

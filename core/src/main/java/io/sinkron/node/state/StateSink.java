@@ -65,7 +65,10 @@ public interface StateSink {
     /** Queues were changed by a command that bypassed the members that own them, so the owners must catch up. */
     default void queuesChanged(QueueCommand.Direct command) {}
 
-    /** The holders or waiters of a lock have changed; {@code what} names the change. */
+    /**
+     * Something has happened to an owner's request or hold of a lock. {@code what} names it, for example
+     * {@code "granted"}, {@code "waiting"} or {@code "released"}.
+     */
     void lockChanged(String lock, LockOwner owner, String what);
 
     /** The member that sent the budget {@code report} has less heap than the state occupies, and must stop. */

@@ -16,10 +16,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The sessions that a leader has <em>marked</em> because they sent no keepalives, with the time that each has left. A
- * new leader restarts the time to live of all other sessions, but not of these, so a dead session expires even if
- * leaders change often. That is safe because a leader answers a keepalive of a marked session only after a
- * {@link ConfirmSessions} has removed the mark. Part of the replicated state from feature level 3 on.
+ * The sessions that are <em>marked</em> as unconfirmed, with the time that each has left. A leader marks all open
+ * sessions with {@link AgeSessions}, and then removes the marks of those that send keepalives. A new leader restarts
+ * the time to live of unmarked sessions only, so a dead session expires even if leaders change often. That is safe
+ * because a leader answers a keepalive of a marked session only after a {@link ConfirmSessions} has removed the mark.
+ * Part of the replicated state from feature level 3 on.
  *
  * <p>The table also records since which term no leader has reported a keepalive of each session ({@link Silence}). That
  * only tells a leader when to mark, and no command's result depends on it. It is therefore not in snapshots, and may

@@ -1,4 +1,2 @@
-/**
- * The replicated state, which is the same on every node, and its snapshots.
- */
+/** The replicated state, which is the same on every member, and its snapshots. */
 package io.sinkron.node.state;

@@ -42,9 +42,9 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>The <em>fence</em> makes a store refuse late writes from earlier views, so the old store doesn't change while it
  * is copied. Each value keeps its version, and an old value never replaces a newer one, so a deposed leader that
- * continues to copy does no harm. For the same reason, a leftover key isn't physically removed from the external store.
- * It gets a tombstone (a record of its deletion) instead, whose version is below that of any write that a node may
- * still have to save.
+ * continues to copy does no harm. Because this protection relies on versions, a leftover key isn't physically removed
+ * from the external store. It gets a tombstone (a record of its deletion) instead, whose version is below that of any
+ * write that a node may still have to save.
  */
 @NullMarked
 public final class StoreMover {
@@ -174,9 +174,10 @@ public final class StoreMover {
     }
 
     /**
-     * Returns the writes that delete leftover keys from the external store. Each tombstone has at least the version of
-     * the log's <em>horizon</em>, up to which the log may have forgotten a later removal of the key. That hides no
-     * write that a node has yet to save, because all such writes are above the horizon.
+     * Returns the writes that delete leftover keys from the external store. Each tombstone's version is at least the
+     * <em>horizon</em>, the version up to which all members have saved their writes, because the log may have forgotten
+     * a removal of the key up to that version. A tombstone at the horizon hides no unsaved write, since those all have
+     * higher versions.
      */
     private List<MemoryOp> tombstones(List<Bytes> keys, List<MemoryValue> values) {
         long horizon = stores.state().memory().horizonVersion();

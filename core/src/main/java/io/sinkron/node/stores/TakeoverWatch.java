@@ -63,8 +63,8 @@ final class TakeoverWatch {
         } else if (isMemoryExternal) {
             report(FindingCode.STORE_UNAVAILABLE);
         } else if (hasCaches && !ViewTable.lost(views.active(), views.current()).isEmpty()) {
-            // Report a restarted member as not joined. If it looked ready, a rolling restart would go on to stop the
-            // next member.
+            // If this member has restarted, report it as not joined. If it looked ready, a rolling restart would go on
+            // to stop the next member.
             report(views.active().has(self, incarnation) ? FindingCode.TAKEOVER_DELAYED : FindingCode.NOT_JOINED);
         }
     }
