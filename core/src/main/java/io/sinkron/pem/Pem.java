@@ -42,8 +42,8 @@ public final class Pem {
     /**
      * Finds the blocks of a file.
      *
-     * @param name of the file, for errors
-     * @param content of the file
+     * @param name the file's name, for error messages
+     * @param content the file's bytes
      */
     public Pem(String name, byte[] content) {
         this.name = name;

@@ -3,7 +3,8 @@ package io.sinkron.queue;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The options of a {@linkplain QueueService#purge(String, PurgeOptions) purge}. Immutable.
+ * The options of a {@linkplain QueueService#purge(String, PurgeOptions) purge}. A <em>redriven</em> message is one that
+ * {@link QueueService#redrive(String, String, int)} is moving to another queue, its <em>target</em>. Immutable.
  *
  * <pre>{@code
  * node.queues().purge("refunds-failed", PurgeOptions.defaults().discardRedriven(true));

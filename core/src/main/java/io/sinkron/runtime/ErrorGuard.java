@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Notices when an {@link Error} breaks off the library's own code on a thread or timer of one node. Such code can't be
+ * Notices when an {@link Error} aborts the library's own code on a thread or timer of one node. Such code can't be
  * resumed: a consumer or a session would silently lack its next step. So the node stops, which the application can see.
  * The code that calls a handler, loader or job catches their errors before they get here.
  *

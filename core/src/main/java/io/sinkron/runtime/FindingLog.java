@@ -15,8 +15,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Logs the changes in a node's list of findings: one line when a finding appears, and one when it disappears. Findings
- * that are normal during a start or a short election are left out. Thread-safe.
+ * Logs the changes in a node's list of {@link Finding}s, the problems that it has detected: one line when a finding
+ * appears, and one when it disappears. Findings that are normal during a start or a short election are left out.
+ * Thread-safe.
  */
 @NullMarked
 final class FindingLog {

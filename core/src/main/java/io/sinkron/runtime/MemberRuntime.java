@@ -74,8 +74,8 @@ public final class MemberRuntime {
     }
 
     /**
-     * Tells a new node which external server holds the cache's main memory, if any, and how far its wall clock is ahead
-     * of cluster time. Call it before the node processes any other input.
+     * Tells a new node which external server holds the cache entries, if any, and how far its wall clock is ahead of
+     * cluster time. Call it before the node processes any other input.
      */
     public void begin(Node node) {
         stores.memoryServer().ifPresent(server -> step(node, new Input.MemoryServer(server)));
@@ -118,7 +118,7 @@ public final class MemberRuntime {
         return found;
     }
 
-    /** Returns how far the wall clock is ahead of cluster time, which is recorded in backups. */
+    /** Returns how far the wall clock is ahead of cluster time. Backups record this value. */
     long clockAheadMillis() {
         return clockGap.aheadMillis();
     }

@@ -17,11 +17,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The interface through which the lock and queue services use their node: they make calls, and receive answers and
- * events.
+ * The interface through which the lock, queue and cache services use their node: they make calls, and receive answers
+ * and events.
  *
  * <p>Answers, and notices of lost locks and sessions, are delivered by one library thread at a time, in the order of
- * the log. Their callbacks must neither block nor run application code. Thread-safe.
+ * the log. The exception is an immediate refusal: see {@link #call}. The callbacks must neither block nor run
+ * application code. Thread-safe.
  */
 @NullMarked
 public interface Port {

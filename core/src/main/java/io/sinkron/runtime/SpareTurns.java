@@ -14,8 +14,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class SpareTurns {
     /**
-     * How long the limit stays in force for all shares after shares have competed for it. A waiting share calls
-     * {@link #hasTurn} more often than this, so the limit holds for as long as the share waits.
+     * How long the total limit, {@link #places}, applies to every share after several shares have reached it together.
+     * A waiting share calls {@link #hasTurn} more often than this, so the limit holds for as long as the share waits.
      */
     private static final long ASKING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 

@@ -27,7 +27,7 @@ final class StoreHealth {
 
     private final ServiceKind service;
 
-    /** Why the last call failed; empty if it did not. */
+    /** Why the last call failed; empty if it succeeded, or if an outage that the store reports explains the failure. */
     private String failure = "";
 
     private long failedAt;

@@ -18,7 +18,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
-/** Turns an asynchronous call into a blocking one that fails with the stage's own exception. */
+/**
+ * Turns an asynchronous call into a blocking one. Sinkron's own exceptions are thrown directly, and any other failure
+ * is wrapped in a {@link CompletionException}.
+ */
 @NullMarked
 public final class Blocking {
     private Blocking() {}

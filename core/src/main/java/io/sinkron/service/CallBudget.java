@@ -17,7 +17,10 @@ final class CallBudget {
     /** The estimated heap that one call's futures, timers and table entries occupy, without its payload. */
     static final int CALL_BYTES = 2_048;
 
-    /** Each service may always use 1/16 of the bytes, so that a flood of calls to another service can't starve it. */
+    /**
+     * Each service (locks, queues or caches) may use 1/16 of the bytes even if the total is exhausted, so that a flood
+     * of calls to another service can't starve it.
+     */
     private static final int RESERVED_PART = 16;
 
     /**

@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The lock, queue or cache that a call is about, for use in error messages. Refusals travel between nodes without that
- * name, so the caller's node adds it to the exception's message. A subject lives as long as the call's future, so it
- * holds no reference to a message or cache value, and builds its text only if the call fails. Immutable.
+ * The lock, job, queue or cache that a call is about, for use in error messages. Refusals travel between nodes without
+ * that name, so the caller's node adds it to the exception's message. A subject lives as long as the call's future, so
+ * it holds no reference to a message or cache value, and builds its text only if the call fails. Immutable.
  */
 @NullMarked
 public final class CallSubject {
@@ -88,7 +88,8 @@ public final class CallSubject {
     }
 
     /**
-     * Says what failed, for which subject, and whether the call may have taken effect.
+     * Returns a message that says what failed and for which subject. Except for a full queue, it also says whether the
+     * call may have taken effect.
      *
      * @param causes the findings that will follow this text; a reason that one of them repeats is left out
      */

@@ -18,7 +18,10 @@ import org.jspecify.annotations.NullMarked;
 public final class DeferredMessages {
     private DeferredMessages() {}
 
-    /** Returns the message with a copy of its encoded value, or throws an {@link IllegalArgumentException}. */
+    /**
+     * Returns the message with a copy of its encoded value. Throws an {@link IllegalArgumentException} if the encoder
+     * fails.
+     */
     public static <T> Message<Bytes> encode(String queue, Message<T> message, Codec.Conversion<T, byte[]> encoder) {
         Bytes body;
         try {

@@ -8,10 +8,13 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 @FunctionalInterface
 public interface Request {
-    /** Returns the call. */
+    /** Creates the call with the given id and deadline. */
     Call toCall(long id, long deadlineNanos);
 
-    /** Returns the request for a replicated command that doesn't wait. */
+    /**
+     * Returns the request that submits a command to the log. If the command acquires a lock, it doesn't wait for a lock
+     * that is held.
+     */
     static Request replicate(CommandBody command) {
         return (id, deadline) -> new Call.Replicate(id, deadline, command, 0);
     }

@@ -37,9 +37,10 @@ import org.jspecify.annotations.NullMarked;
  * entry's key contains its cache's <em>generation</em>, and clearing the cache raises the generation in its
  * {@link CacheDescriptor}, which makes the old entries unreachable.
  *
- * <p>The node that ends a generation {@linkplain #sweep sweeps} it, which means that it removes that range of keys.
- * Entries that a sweep misses are found by a <em>search</em>. A search compares every key in main memory with its
- * cache's descriptor, so it needs no record of unfinished sweeps. It runs in these cases:
+ * <p>The node that ends a generation, by clearing or destroying the cache, {@linkplain #sweep sweeps} it, which means
+ * that it removes that range of keys. Entries that a sweep misses are found by a <em>search</em>. A search compares
+ * every key in main memory with its cache's descriptor, so it needs no record of unfinished sweeps. It runs in these
+ * cases:
  *
  * <ul>
  * <li>The leader searches in every new membership view, because a node may have stopped during a sweep, and at every
@@ -66,7 +67,10 @@ final class CacheCollector {
     /** The pause between two pages of a sweep or search, which lets other requests use main memory. */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    /** The most concurrent sweeps. In Redis each sweep scans all keys, so one search is cheaper than more sweeps. */
+    /**
+     * The maximum number of concurrent sweeps. In Redis each sweep scans all keys, so one search is cheaper than more
+     * sweeps.
+     */
     private static final int MAX_SWEEPS = 16;
 
     private static final CallOptions STEP = CallOptions.DEFAULT.within(Duration.ofSeconds(30));

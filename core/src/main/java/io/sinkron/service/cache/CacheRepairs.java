@@ -126,8 +126,8 @@ public final class CacheRepairs {
     }
 
     /**
-     * If the cache exists, calls {@code then} with the access to its entries and with its current generation, the
-     * number that changes whenever the cache is emptied.
+     * If the cache exists, calls {@code then} with an {@link EntryLines} for accessing its entries, and with its
+     * current generation, the number that changes whenever the cache is emptied.
      *
      * @param otherwise the result if there is no such cache
      */

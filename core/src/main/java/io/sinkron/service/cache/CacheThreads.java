@@ -28,14 +28,14 @@ final class CacheThreads {
     final Callbacks functions;
     final Callbacks listeners;
 
-    /** Runs each {@link io.sinkron.runtime.AdapterFunction}, and never on an executor of the application. */
+    /** Runs each {@link io.sinkron.runtime.AdapterFunction}. It never uses an executor of the application. */
     final Callbacks adapters;
 
     private final String cache;
     private final LineCalls lines;
     private final Map<String, Callbacks> kinds = new LinkedHashMap<>();
 
-    /** The kinds of code whose tasks had to wait for a thread during the current period. */
+    /** The kinds of code whose tasks had to wait for a thread during the current {@link #PERIOD_NANOS period}. */
     private final Set<String> waited = new TreeSet<>();
 
     private boolean isReported;
