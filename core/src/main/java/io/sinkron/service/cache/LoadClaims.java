@@ -24,7 +24,10 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class LoadClaims {
-    /** The longest wait for the releases when closing. A node that is cut off then leaves its claims to expire. */
+    /**
+     * The longest wait for the releases when closing. Claims that can't be released in this time, as when the node is
+     * cut off from the cluster, are left to expire.
+     */
     private static final long MAX_CLOSE_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final LineCalls lines;
@@ -39,8 +42,8 @@ final class LoadClaims {
     }
 
     /**
-     * Requests a claim. Fails once the node is closing, because its own waiting readers would otherwise take the claims
-     * that it releases.
+     * Requests a claim. Fails once the node is closing, because reads that wait at this node could otherwise claim the
+     * keys again as {@link #close} releases them.
      *
      * @param work handles the answer, and must end the claim if one was granted
      */
@@ -86,7 +89,10 @@ final class LoadClaims {
         return isClosed;
     }
 
-    /** Releases all claims, and waits for the answers for at most {@code patience}. Running loaders are not stopped. */
+    /**
+     * Releases all claims, and waits for the answers for {@code patience} or one second, whichever is shorter. Running
+     * loaders are not stopped.
+     */
     void close(Duration patience) {
         List<CompletableFuture<Answer>> claims;
         synchronized (this) {

@@ -13,8 +13,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link EntryLines} of the unnamed cache. That cache can't be emptied, so it always has the same generation, and
- * the keys of its lines don't include one.
+ * The {@link EntryLines} of the unnamed cache. A named cache is emptied by giving it a new <em>generation</em>, a
+ * number that is part of each entry's internal key (its {@code line}). The unnamed cache can't be emptied, so its
+ * generation is constant, and its internal keys omit it.
  */
 @NullMarked
 final class UnnamedLines extends EntryLines {

@@ -14,8 +14,8 @@ final class UseCounters {
     private static final Log LOG = Log.of(UseCounters.class);
 
     /**
-     * Reads that this node has answered from its local copy, apart from those that reused an already decoded value. The
-     * node's table of copies counts those.
+     * Reads that this node has answered from its local copy. Reads that reused an already decoded value are not
+     * included, because {@code LineTable}, which holds the node's copies, counts them.
      */
     final LongAdder localHits = new LongAdder();
 

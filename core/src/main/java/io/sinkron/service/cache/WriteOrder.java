@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Passes the writes of each key to the node in the order in which they were called. They could otherwise be reordered
  * in two ways. Each write first has to look up the cache's <em>generation</em>, a number that changes when the cache is
- * emptied, and a later write may get it sooner. And a write that is refused as {@link Outdated} has to be repeated, so
- * it keeps its place in the order.
+ * emptied, and a later write may get it sooner. Also, a write whose generation has become {@link Outdated} is refused
+ * and has to be repeated, and later writes must not overtake it meanwhile.
  *
  * <p>The node itself keeps the order of writes to one key within one generation, so a key may have many such writes in
  * flight. A write in another generation waits for their answers, because any of them may have to be repeated first.
@@ -125,7 +125,7 @@ final class WriteOrder {
         return write.answered.thenCompose(done -> then.apply(done.getKey(), done.getValue()));
     }
 
-    /** Whether a new write of this key would have to wait behind others. */
+    /** Whether this key has queued writes, or a thread is just sending them. A new write would wait behind them. */
     boolean hasWaiting(Bytes key) {
         Lane lane = lanes.get(key);
         return lane != null && !lane.isClear();

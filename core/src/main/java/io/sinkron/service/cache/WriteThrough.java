@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
  * an entry's internal key, which includes the cache's generation. Clearing the cache starts a new generation.
  *
  * <p>A load can race with a write: it reads the store before the writer has run, and caches the old value if the cache
- * doesn't hold the new one. A removal therefore holds the key's <em>claim</em> while the writer runs, which is a marker
- * in the cache that makes loads wait. After any other call of the writer, the key is <em>settled</em>: a loaded value
- * or a load in progress is discarded, while a value that was put stays.
+ * doesn't hold the new one. A removal therefore tries to hold the key's <em>claim</em>, a marker in the cache that
+ * makes loads wait, while the writer runs. If the writer has run without a claim, the key is <em>settled</em>: a loaded
+ * value or a load in progress is discarded, while a value that was put stays.
  *
  * <p>The removal and its claim are two requests, so a load can come between them. If the loaded value is then updated,
  * the result stays in the cache like any other put. Closing that gap would need a request that removes and claims in
@@ -67,8 +67,8 @@ final class WriteThrough<K, V> {
     }
 
     /**
-     * Warns, once, that an update has found its key absent. With a loader, the application probably expects the update
-     * to start from the store's value.
+     * Warns, once, that an update has found its key absent, if the cache has a loader. The application then probably
+     * expects the update to start from the store's value.
      */
     void foundAbsent(String operation) {
         if (parts.config().loader().isPresent() && !hasWarned.getAndSet(true)) {

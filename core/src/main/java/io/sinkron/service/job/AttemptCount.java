@@ -10,9 +10,9 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Counts, in the cluster, the attempts to run one tick of a job. A <em>tick</em> is the number that identifies a run,
- * usually its scheduled time. The cluster stores the last tick of every name, so the count is kept as the last tick of
- * a second name, with the value {@code tick * LIMIT + attempt}. Callers record an attempt under the job's lock before
- * it begins, so it counts even if it kills its process.
+ * usually its scheduled time. The cluster stores the last tick of each job by name, so the count is kept as the last
+ * tick of a second name, with the value {@code tick * LIMIT + attempt}. Callers record an attempt under the job's lock
+ * before running the job, so that the attempt counts even if the job kills its process.
  *
  * @param name the second name, under which the count is stored
  */
@@ -34,7 +34,7 @@ public record AttemptCount(String name) {
         return new AttemptCount(job + "#attempts");
     }
 
-    /** Records an attempt. Returns false, and records nothing, if this attempt or a later one is recorded. */
+    /** Records an attempt. Returns false, and records nothing, if this attempt or a later one is already recorded. */
     public boolean record(LockOperations locks, long tick, int number) {
         LockRequest request = LockRequest.exclusive(name).maxWait(CallOptions.DEFAULT.timeout());
         return locks.runOnce(request, tick * LIMIT + number, lock -> {});

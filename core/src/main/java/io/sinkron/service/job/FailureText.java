@@ -14,7 +14,10 @@ public final class FailureText {
 
     private FailureText() {}
 
-    /** Returns the classes of an exception and of its root cause, and the first frame outside the JDK. Never throws. */
+    /**
+     * Returns the classes of an exception and of its root cause, and the root cause's first stack frame outside the
+     * JDK. Never throws.
+     */
     public static String of(Throwable thrown) {
         try {
             Throwable root = thrown;

@@ -3,8 +3,9 @@ package io.sinkron.service.job;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Lets a scheduler outside of this module report the finding {@code job-failed} at its node. The lock handle that
- * {@code runOnce} and {@code runUntilDone} pass to a job implements this interface.
+ * Lets a scheduler outside of this module report the finding {@code job-failed} at its node. A <em>finding</em> is a
+ * health problem that the node lists for operators. The lock handle that {@code runOnce} and {@code runUntilDone} pass
+ * to a job implements this interface.
  */
 @NullMarked
 public interface JobFindings {

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class JobReporter {
     private static final String HOST = storable(System.getenv().getOrDefault("HOSTNAME", ""), NodeId.MAX_LENGTH);
 
-    /** How long reporting pauses after the cluster had no room for the job's record. */
+    /** How long reporting pauses after the cluster had no room for the job's record, unless a poll finds a record. */
     private static final long NO_ROOM_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private final JobRecorder recorder;
@@ -72,8 +72,8 @@ public final class JobReporter {
     /**
      * Announces the job and reads its record regularly, until {@link #stopWatching}.
      *
-     * @param onRequest is called once for each request for a rerun, on the node's timer. It is called even if another
-     *     instance has started the run, so that this instance can take over if that one fails
+     * @param onRequest is called on the node's timer thread when a poll finds a new request for a rerun. It is called
+     *     even if another instance has started the run, so that this instance can take over if that one fails
      * @throws IllegalArgumentException if this node can't have a job of this name
      */
     public void watch(Consumer<JobStatus> onRequest) {
@@ -90,7 +90,10 @@ public final class JobReporter {
         recorder.stopPolling(read);
     }
 
-    /** Reports that a run has started under this lock. */
+    /**
+     * Begins a run under this lock, and reports its start. For a job that runs
+     * {@linkplain JobPlan#isFrequent frequently}, no start is reported, and only a sample of the ends.
+     */
     public Run begin(LockHandle lock, long tick) {
         String node = recorder.calls().port().status().self().value();
         long token = lock.fencingToken();
@@ -178,8 +181,8 @@ public final class JobReporter {
         }
         quietUntilNanos = platform.nanos();
         JobPlan own = currentPlan();
-        // Report this instance's next tick only if it is in the future. Otherwise a timer that is stuck at a past tick
-        // would overwrite the plan of another instance that has moved on.
+        // Report this instance's next tick (the time of its next run) only if it is in the future. Otherwise a timer
+        // that is stuck at a past tick would overwrite the plan of another instance that has moved on.
         boolean hasOtherTick =
                 own.periodMillis() == 0 && !own.equals(stored.plan()) && own.nextMillis() > platform.wallMillis();
         if (hasOtherTick || own.periodMillis() != stored.plan().periodMillis()) {

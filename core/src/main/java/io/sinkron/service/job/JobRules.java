@@ -26,8 +26,8 @@ public final class JobRules {
 
     /**
      * Returns whether a request for a tick has failed for a reason that may be temporary. The caller should then retry.
-     * If the failed request was granted, the cluster makes its tick available again, but other processes may already
-     * have skipped that tick, so none of them would run it.
+     * The cluster may have granted the tick although the call failed. It then makes the tick available again, but the
+     * other processes may already have skipped it, so without the retry nobody would run it.
      */
     public static boolean mayPass(RuntimeException failure) {
         return (failure instanceof SinkronException refused && refused.isRetryable())

@@ -22,7 +22,7 @@ final class Claims {
     /** The most lost locks that are remembered, since an application may never close their handles. */
     static final int MAX_LOST = 10_000;
 
-    /** The number of requests and grants of each owner and lock. */
+    /** The number of pending requests and unreleased grants of each owner and lock. */
     private final Map<Key, Integer> open = new HashMap<>();
     /** The number of lost but unclosed handles of each owner and lock, oldest entry first. */
     private final Map<Key, Integer> lost = new LinkedHashMap<>();

@@ -25,7 +25,10 @@ import org.jspecify.annotations.NullMarked;
 final class CrashBackoff {
     private static final Log LOG = Log.of(JobTimer.class);
 
-    /** The time from the start of a crashed run to the start of the next, by number of crashes. The last repeats. */
+    /**
+     * The time from the start of a crashed run to the start of the next, after one crash, two crashes, and so on. The
+     * last value applies to all further crashes.
+     */
     private static final long[] PAUSE_MINUTES = {1, 4, 16, 60};
 
     /** How long {@link #forget} waits. It is short, because a closing node gives a job only a second to clean up. */

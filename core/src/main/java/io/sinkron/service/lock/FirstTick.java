@@ -20,7 +20,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class FirstTick {
     /**
-     * How long the job waits for the tick to be recorded. It already holds its lock, so an outage must not delay it.
+     * How long the job waits for the tick to be recorded. The wait is short, because the job already holds its lock and
+     * should start even during an outage.
      */
     private static final Duration PATIENCE = Duration.ofSeconds(1);
 
@@ -40,8 +41,8 @@ final class FirstTick {
      * background while the lock is held. That is safe, because a late command never replaces a later tick.
      */
     void recordIfFirst() {
-        // A stale read is enough, because the member has already applied this lock's grant. It also spares all later
-        // runs a log entry.
+        // Reading the member's local state is enough, because the member has already applied this lock's grant. A read
+        // through the log would cost a log entry at every run.
         LockCommand read = new LockCommand.ReadTicks(lock.name(), "", 1);
         untilAnswered((id, deadline) -> new Call.ReadStale(id, deadline, read), this::recordUnlessListed);
         calls.platform().awaitUninterruptibly(settled, PATIENCE.toNanos());

@@ -39,7 +39,7 @@ final class SessionGrants implements GrantHandle.Session {
         this.lease = lease;
     }
 
-    /** Describes the locks that the session holds, for the log; empty if it holds none. */
+    /** Describes the locks that the session holds, for a log message; empty if it holds none. */
     Optional<String> describeHeld() {
         return held.values().stream().findFirst().map(handle -> held.size() + " lock(s), such as " + handle);
     }
@@ -61,8 +61,8 @@ final class SessionGrants implements GrantHandle.Session {
 
     /** Marks as lost those handles that a concurrent {@link #end} has not reached yet. */
     void loseRest() {
-        // This runs whenever a lost handle is closed, and iterating over an emptied map would still visit all its
-        // slots.
+        // Check for emptiness first. This runs each time that a handle of an ended session is closed, and iterating
+        // over an emptied hash map still visits all its buckets.
         if (!held.isEmpty()) {
             for (GrantHandle handle : held.values()) {
                 var unused = handle.lose();

@@ -44,7 +44,7 @@ final class SkippedJobs {
 
     private final Calls calls;
 
-    /** The refusals of each job, by its name; the job with the oldest refusal comes first. */
+    /** The refusals of each job, by its name; the least recently refused job comes first. */
     private final Map<String, Skips> jobs = new LinkedHashMap<>();
 
     /** A series of consecutive refusals with growing ticks, all caused by the same last tick. */

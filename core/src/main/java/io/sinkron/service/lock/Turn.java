@@ -22,11 +22,13 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An exclusive time slot, with which the consumers of a queue share a rate limit. A turn is the minimum hold time of a
- * lock, so the turns of one lock never overlap, and are granted in order. The holder releases the lock early, and the
- * cluster keeps it closed until the turn is over. The holder's death then delays no later turn.
+ * An exclusive time slot, with which the consumers of a queue share a rate limit. Each turn is a grant of a lock, with
+ * the turn's length as its minimum hold time, so the turns of one lock never overlap, and are granted in order. The
+ * holder releases the lock early, and the cluster keeps it closed until the turn is over. The holder's death then
+ * delays no later turn.
  *
- * <p>A turn that has to wait long reads its lock about once per preceding turn, and removes two obstacles:
+ * <p>An instance of this class requests one turn. If it has to wait long, it reads the lock's state about once for each
+ * turn ahead of it, and removes two kinds of obstacle:
  *
  * <ul>
  *   <li>A holder that doesn't release the lock is probably dead, and its session may take long to expire. Its lock is
@@ -40,7 +42,10 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class Turn {
-    /** How long a turn waits before it reads its lock. A waiter never ends a turn of up to this length early. */
+    /**
+     * How long a request for a turn waits before it first reads the lock's state. A waiter never ends a turn of up to
+     * this length early.
+     */
     public static final Duration LOOK_AFTER = Duration.ofSeconds(1);
 
     private static final long LOOK_MILLIS = LOOK_AFTER.toMillis();

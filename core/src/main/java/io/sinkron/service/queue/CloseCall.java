@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A call that closes consumers and waits for their handlers. The caller may itself be a handler, so several such calls
  * can wait for each other in a cycle. To avoid that deadlock, the calls in a cycle don't wait for each other's
- * handlers, but still wait for all other handlers.
+ * handlers, but still wait for all other handlers. As an exception, a call that closes a node does wait for a handler
+ * that closes only a consumer.
  *
  * <p>A consumer is identified by the {@link Signal} on which its closers wait. Cycles are detected across all nodes in
  * the process, because a handler may close a consumer of any of them. Thread-safe.
@@ -30,9 +31,9 @@ final class CloseCall {
     private record Wait(CloseCall call, Signal from, Set<Signal> to) {}
 
     /**
-     * The threads that this call doesn't wait for: its own, and those of the handlers in a cycle with it. A handler
-     * stays in the set after its own close call has returned. Otherwise the call that wakes last would wait for the
-     * rest of the other handlers' work.
+     * The threads that this call doesn't wait for: its own, and those of the handlers that it skips to break a cycle. A
+     * handler stays in the set after its own close call has returned. Otherwise the call that wakes last would wait for
+     * the rest of the other handlers' work.
      */
     private volatile Set<Thread> skipped = Set.of(Thread.currentThread());
 

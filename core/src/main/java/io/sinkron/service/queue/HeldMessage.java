@@ -95,7 +95,8 @@ final class HeldMessage<T> {
     /**
      * Returns the longest time for which the consumer receives no other messages while it handles this suspect, so that
      * a crash can be attributed to it. The time is short at first, because most suspects are harmless. It triples with
-     * each lost delivery, so that it eventually covers a crash that happens late in the handler.
+     * each lost delivery after the first, up to a limit, so that it eventually covers a crash that happens late in the
+     * handler.
      */
     long aloneNanos() {
         long nanos = FIRST_ALONE_NANOS;

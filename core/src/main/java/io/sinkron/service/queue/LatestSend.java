@@ -45,8 +45,8 @@ import org.jspecify.annotations.NullMarked;
  * </ol>
  *
  * <p>A message is therefore cancelled only in favour of a stored message with a higher ticket. Without tickets, a
- * sender that pauses after its message was handled would cancel a newer one. If any step other than the send fails,
- * both messages may be delivered.
+ * sender that is paused between steps 2 and 3 could cancel a message that was sent later than its own. If any step
+ * other than the send fails, both messages may be delivered.
  */
 @NullMarked
 final class LatestSend {
@@ -119,8 +119,8 @@ final class LatestSend {
         CompletableFuture<VersionTicket> own = new CompletableFuture<>();
         // A call that has ended sends nothing, so later calls needn't wait for its ticket.
         var unused = call.end().whenComplete((id, failure) -> own.complete(VersionTicket.NONE));
-        // Register in the order before requesting the ticket. Otherwise an earlier call could get a higher ticket and
-        // be removed from the order before this call has seen that ticket.
+        // Register with the TicketOrder before requesting the ticket. Otherwise an earlier call could get a higher
+        // ticket, and the TicketOrder could forget that ticket before this call is placed above it.
         CompletableFuture<VersionTicket> ordered =
                 order.next(queue, message.group().orElseThrow(), own);
         return ask(new QueueRequest.DrawTicket()).thenCompose(answer -> {

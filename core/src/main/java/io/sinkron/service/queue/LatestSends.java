@@ -61,8 +61,8 @@ final class LatestSends {
      *     the store lacks it
      */
     private CompletableFuture<String> answered(LatestSend send, Answer answer, boolean hasLevel) {
-        // Without the level, any bad request counts as "unsupported", because a client whose member runs an earlier
-        // release refuses the operation with a different field name.
+        // A BadRequest normally means "unsupported" only if its field names this feature. Below the required feature
+        // level, any BadRequest does, because a client whose member runs an earlier release names another field.
         if (answer instanceof Refusal.BadRequest bad
                 && (!hasLevel || bad.field().equals(NeededLevel.SEND_LATEST.feature()))) {
             if (hasLevel) {

@@ -43,7 +43,10 @@ public final class OpenSends {
         isStopping = true;
     }
 
-    /** Returns how many of the sends that were open at {@link #stopping} have failed, or are still open. */
+    /**
+     * Returns how many of the sends that were open at {@link #stopping} are still open, or have failed in a way that
+     * the stop may have caused.
+     */
     public int unconfirmed() {
         return unconfirmed.get();
     }

@@ -13,7 +13,10 @@ final class OwnNames {
 
     private OwnNames() {}
 
-    /** Returns the name of a lock. It ends with the queue's name, or with its hash if that is too long. */
+    /**
+     * Returns the name of a lock. It ends with the queue's name, or with a hash of it if the lock's name would be too
+     * long.
+     */
     static String lock(String purpose, String queue) {
         String start = PREFIX + purpose + ":";
         return start + (Bytes.utf8(start + queue).size() <= Limits.MAX_NAME_BYTES ? queue : hash(queue));

@@ -47,7 +47,10 @@ final class Pacer {
 
     private final long validNanos;
 
-    /** A turn that is given up with the next receive, or when the consumer ends. */
+    /**
+     * A turn that this consumer still holds or waits for, and gives up at its next receive or when it ends; null if
+     * there is none.
+     */
     private final AtomicReference<@Nullable Turn> leftOver = new AtomicReference<>();
 
     private int permits;
@@ -59,8 +62,9 @@ final class Pacer {
     private int spent;
 
     /**
-     * How long the last receive after a turn took. Messages may arrive up to twice this time after their permits have
-     * expired, because a consumer on a slow link would otherwise never get one in time.
+     * How long the receive that followed the last turn took; 0 if it found no message. Messages may arrive up to twice
+     * this time after their permits have expired, because a consumer on a slow link would otherwise never get one in
+     * time.
      */
     private long roundTripNanos;
 
@@ -129,7 +133,8 @@ final class Pacer {
         whole.onWithdrawal(turn::giveUp);
         return turn.granted().thenCompose(granted -> {
             whole.onWithdrawal(() -> {});
-            // Use a short turn immediately, so that the next consumer needn't wait for this receive.
+            // Release the lock of a short turn immediately, so that the next consumer waits only for the turn's length,
+            // and not for this receive.
             boolean isShort = length.toMillis() <= BATCH_MILLIS;
             if (isShort) {
                 turn.use();
@@ -190,7 +195,10 @@ final class Pacer {
         leftOver.set(place);
     }
 
-    /** Spends permits on the received messages. If the permits don't suffice, marks the messages to be returned. */
+    /**
+     * Spends permits on the received messages. If the permits don't suffice or have expired, marks the messages to be
+     * returned.
+     */
     private Reservation.Result spend(Reservation.Result got) {
         int count = got.deliveries().size();
         expectsMessages = count > 0;

@@ -3,7 +3,7 @@ package io.sinkron.service.queue;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Computes how many messages a subscription may prefetch: as many as its handlers start within half of
+ * Computes how many messages a subscription may prefetch: at most as many as its handlers start within half of
  * {@link HeldMessage#HOLD_NANOS}, at their recent speed. The other half is a margin for changes in speed. Not
  * thread-safe.
  */

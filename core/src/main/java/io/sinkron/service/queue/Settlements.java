@@ -116,13 +116,17 @@ final class Settlements {
     }
 
     /**
-     * Returns a message whose handler was interrupted to the queue. This counts as a delivery, but not as a failure.
+     * Returns a message to the queue after its handler was interrupted. This counts as a delivery, but not as a
+     * failure.
      */
     void interrupted(HeldMessage<?> message) {
         nack(List.of(message), QueueTable.INTERRUPTED, "", () -> {});
     }
 
-    /** Returns messages that no handler has started to the queue, as never delivered, and then runs {@code then}. */
+    /**
+     * Returns messages to the queue as never delivered, because no handler has started on them. Afterwards, runs
+     * {@code then}.
+     */
     void unbegun(List<? extends HeldMessage<?>> messages, Runnable then) {
         nack(messages, QueueTable.UNDELIVERED, "", then);
     }
@@ -166,7 +170,10 @@ final class Settlements {
         });
     }
 
-    /** @param isRepeated whether an earlier attempt may have made the receipts stale */
+    /**
+     * @param isRepeated whether an earlier attempt may already have ended these deliveries. If so, no warning is logged
+     *     when the queue reports their receipts as stale
+     */
     private void send(QueueOp operation, List<? extends HeldMessage<?>> messages, boolean isRepeated, Runnable then) {
         var unused = queues.settle(queue, operation).whenComplete((settled, error) -> {
             Throwable cause = error == null ? null : Failures.cause(error);
