@@ -10,7 +10,8 @@ import org.jspecify.annotations.NullMarked;
  * they were stored or last spared, and reports the oldest. The cluster then removes them like any other key. Immutable.
  *
  * <p>The store's <em>fence</em> is the epoch below which it refuses operations, and its <em>floor</em> is the version
- * that it reports for absent keys.
+ * that it reports for absent keys. A <em>dead</em> key is a tombstone whose only purpose is to make the store reject
+ * older values of that key.
  *
  * @param epoch the epoch (number) of the active view, which is the list of serving members. If the fence is higher, the
  *     horizon has no effect

@@ -11,12 +11,13 @@ import org.jspecify.annotations.NullMarked;
  * to which the store may forget deleted keys: see {@link MemoryUpkeep#horizon}. Immutable.
  *
  * @param caches the size of each cache that has entries or a descriptor (the record of its settings)
- * @param dead the tombstones of deleted keys that a horizon would remove
+ * @param dead the tombstones of deleted keys that a horizon would remove early, to free their space
  * @param oldest the eviction candidates that the upkeep asked for, oldest first
  * @param usedBytes the size of everything in the store, including data other than caches
  * @param maxBytes the size at which the store refuses data; 0 if it has no such limit
  * @param expired how much of each cache in {@code caches} has expired, for the caches that have expired entries
- * @param waiting the keys that the store can't forget until a horizon reaches them
+ * @param waiting the removed or expired keys that the store must keep, even beyond their usual retention time, until a
+ *     horizon reaches their versions
  */
 @NullMarked
 public record MemoryUsage(
@@ -86,7 +87,8 @@ public record MemoryUsage(
     public record Expired(String cache, long entries, long bytes, long loadedBytes) {}
 
     /**
-     * The {@linkplain MemoryValue#isDead dead} keys.
+     * The {@linkplain MemoryValue#isDead dead} keys: tombstones whose only purpose is to make the store reject older
+     * values.
      *
      * @param bytes their size
      * @param lowestVersion the lowest of their versions; 0 if there is no dead key

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the lines of a text in UTF-8, UTF-16 or UTF-32, with or without a byte order mark. LF or CRLF ends a line, and
- * the last line may lack its end. Other encodings can't be told apart, so they are refused. A line is returned as soon
- * as it has arrived. Not thread-safe.
+ * the last line may lack its end. Other encodings can't be detected: such a text is read as UTF-8, and a line that
+ * isn't valid UTF-8 is refused. A line is returned as soon as it has arrived. Not thread-safe.
  */
 @NullMarked
 public final class TextReader {

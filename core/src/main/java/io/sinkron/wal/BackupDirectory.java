@@ -36,7 +36,8 @@ public final class BackupDirectory {
      * Saves a backup, and returns the index of the last log entry that it includes. If saving fails, the files that
      * were written are deleted.
      *
-     * @param owner maps the name of the backup's cluster to the owner that is recorded in the directory
+     * @param owner maps the name of the backup's cluster to the text that is recorded as the directory's owner: see
+     *     {@link FileLogStore#ownedBy}
      */
     @SuppressWarnings("try") // The disk is closed early before its directory is deleted.
     public static long save(InputStream backup, Path directory, UnaryOperator<String> owner) throws IOException {

@@ -11,7 +11,8 @@ import org.jspecify.annotations.NullMarked;
  * A message that a third member forwards, because the direct link between its sender and its receiver is broken.
  * Requires feature level 6.
  *
- * @param incarnation identifies the start of the node {@code from} that sent the message
+ * @param incarnation the number that distinguishes the sending process from earlier and later starts of the node
+ *     {@code from}
  */
 @NullMarked
 public record Detour(NodeId from, long incarnation, NodeId to, Message message) implements Message {

@@ -6,9 +6,9 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Limits the bytes that one end of a connection has sent and the other has not yet acknowledged. Sockets and proxies
- * can buffer megabytes, and an urgent message can't overtake buffered data. The window therefore adapts to the link:
- * its size is what the link delivers in one and a half round trips plus {@link #DELAY_NANOS}. The idea is that of
- * LEDBAT (RFC 6817). Not thread-safe.
+ * can buffer megabytes, and an urgent message can't overtake buffered data. The window therefore adapts to the link: it
+ * aims at the bytes that the link delivers in the <em>allowed round trip</em>, which is normally one and a half times
+ * the shortest round trip plus {@link #DELAY_NANOS}. The idea is that of LEDBAT (RFC 6817). Not thread-safe.
  */
 @NullMarked
 final class SendWindow {
@@ -53,7 +53,10 @@ final class SendWindow {
 
     private long activeNanos;
 
-    /** The bytes up to {@code end} that were sent at one time. */
+    /**
+     * The bytes that were sent at the time {@code nanos}. {@code end} is the total sent on the connection, including
+     * these.
+     */
     private static final class Burst {
         final long nanos;
         final long acknowledgedBefore;
