@@ -141,8 +141,8 @@ final class BucketQueue<K> {
     /** Begins the next step. The step before must have ended. */
     Step begin(BucketCall<?> first) {
         long leftNanos = first.deadlineNanos - System.nanoTime();
-        // Calls with over twice as much time left as the first wait for a later step. If this step timed out with an
-        // unknown outcome, they would fail long before their own deadlines.
+        // Leave a call to a later step if it has over twice as much time left as the first call. If this step timed out
+        // with an unknown outcome, such a call would fail long before its own deadline.
         long latest = first.deadlineNanos + leftNanos;
         try {
             if (leftNanos <= 0) {

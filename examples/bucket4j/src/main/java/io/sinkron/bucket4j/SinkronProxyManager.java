@@ -35,11 +35,11 @@ import org.jspecify.annotations.Nullable;
  * boolean isAllowed = buckets.getProxy(userId, () -> perUser).tryConsume(1);
  * }</pre>
  *
- * <p>A bucket is changed in {@link CoherentCache#compute}, so processes get exclusive access to it in turn, and no
- * change is repeated after a conflict. The calls that wait for a bucket at one proxy manager share one write, so use
+ * <p>A bucket is changed in {@link CoherentCache#compute}, so processes get exclusive access to it in turn, instead of
+ * competing in a compare-and-swap loop. The calls that wait for a bucket at one proxy manager share one write, so use
  * one proxy manager in a process. A call that changes nothing, such as one that an empty bucket refuses, is answered
- * from the local copy. Bucket4j refills by the wall clock of the calling process, so keep the clocks synchronized.
- * Thread-safe.
+ * from the node's local copy of the bucket if it has a valid one. Bucket4j refills by the wall clock of the calling
+ * process, so keep the clocks synchronized. Thread-safe.
  *
  * <p>A call ends within {@link Builder#requestTimeout}, or else within the cache's {@code timeout}. It fails with the
  * {@link io.sinkron.SinkronException} family, or with Bucket4j's {@code TimeoutException} if its request timeout passes

@@ -23,9 +23,9 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Sends the waiting rows of the outbox table to their queues. A <i>pass</i> visits the queues in the order of their
- * names, and sends one batch to each, so a full or busy queue doesn't hold up the others. A <i>step</i> is the part of
- * a pass that handles at most one page of rows. No database connection is held during a call to the cluster. All steps
- * run on the thread of the {@link OutboxRelay}.
+ * names, and sends at most one batch to each, so a full or busy queue doesn't hold up the others. A <i>step</i> is the
+ * part of a pass that handles at most one page of rows. No database connection is held during a call to the cluster.
+ * All steps run on the thread of the {@link OutboxRelay}.
  */
 @NullMarked
 final class Forwarder {
