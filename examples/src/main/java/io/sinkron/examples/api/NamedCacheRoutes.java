@@ -133,8 +133,8 @@ final class NamedCacheRoutes {
     }
 
     /**
-     * Makes a call with the request's key. The key can have two stored forms, so the call is repeated with the second
-     * if the first finds nothing.
+     * Makes a call with the request's key. If that finds nothing in a cache of the Spring Boot starter, the call is
+     * repeated with the key in quotes, unless the key was given as base64.
      */
     private <T> Pending<Found<T>> atKey(
             Request request, BiFunction<Bytes, CallOptions, CompletableFuture<T>> call, Predicate<T> isFound) {
@@ -171,8 +171,8 @@ final class NamedCacheRoutes {
     }
 
     /**
-     * Returns the key in quotes if the cache belongs to the Spring Boot starter; otherwise empty. The starter stores
-     * string keys in quotes, and an operator may omit them.
+     * Returns the key in quotes; empty if that is too long, or if the cache doesn't belong to the Spring Boot starter.
+     * The starter stores string keys in quotes, and an operator may omit them.
      */
     private static Optional<Bytes> asSpringText(Bytes given, String format) {
         String quoted = '"' + given.asUtf8().replace("\\", "\\\\").replace("\"", "\\\"") + '"';

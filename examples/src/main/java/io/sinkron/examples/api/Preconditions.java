@@ -80,7 +80,10 @@ final class Preconditions {
                 version));
     }
 
-    /** Returns the answer to a read of a key that is present: its value, or 304. */
+    /**
+     * Returns the answer to a read of a key that is present: its value, or 304 if {@code If-None-Match} matches. Throws
+     * if {@code If-Match} fails.
+     */
     Response answerRead(long version, Supplier<Response> value) {
         if (!matches(version)) {
             throw failed(version);

@@ -73,8 +73,9 @@ final class ConfigFile {
     private static Setting setting(String written, String origin) throws IOException {
         Matcher quoted = QUOTED.matcher(written);
         String value = quoted.matches() ? OptionValues.bare(quoted.group(1)) : beforeItsEnd(written);
-        // Refuse a single backslash before a letter or digit. It is probably part of a Windows path, which the
-        // properties format would corrupt by dropping the backslash, or by reading "\n1" as a line feed and a 1.
+        // Refuse a single backslash before a letter or digit, except in a Unicode escape. Such a backslash is probably
+        // part of a Windows path, which the properties format would corrupt by dropping the backslash, or by reading
+        // "\n1" as a line feed and a 1.
         if (ESCAPE.matcher(value).results().anyMatch(each -> each.group(1).matches("[\\p{L}\\d]"))) {
             throw new IOException(origin + " has a single backslash; write \\\\ for a backslash, or / in a path");
         }

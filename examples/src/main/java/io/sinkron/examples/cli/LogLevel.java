@@ -24,7 +24,7 @@ enum LogLevel {
 
     /**
      * Validates the environment variable, and copies its normalized value to the system property of the same name,
-     * which {@code logback.xml} reads in preference to the variable.
+     * which {@code logback.xml} reads in preference to the variable. Does nothing if that property is already set.
      */
     static void apply(CommandLine line, Map<String, String> environment) {
         String written = environment.get(VARIABLE);

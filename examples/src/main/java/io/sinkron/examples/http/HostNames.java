@@ -13,11 +13,11 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Makes URLs with the host names of containers usable. For a name with an underscore, such as {@code shop_sinkron_1},
- * {@link URI} reports no host, and the JDK's HTTP client rejects the URL. This class replaces such a name by its address,
- * at each call, because a container may get another address when it restarts. All other URLs stay as they are.
+ * {@link URI} reports no host, and the JDK's HTTP client rejects the URL. This class replaces such a name by its
+ * address, at each call, because a container may get another address when it restarts. All other URLs stay as they are.
  *
- * <p>With TLS, the server's certificate must then contain that address. The JDK would not match such a name with a
- * certificate either. Thread-safe.
+ * <p>With TLS, the server's certificate must then contain that address. Keeping the name would not help, because the
+ * JDK doesn't match a name with an underscore against a certificate. Thread-safe.
  */
 @NullMarked
 public final class HostNames {

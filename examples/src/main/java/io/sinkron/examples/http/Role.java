@@ -24,7 +24,7 @@ public enum Role {
                 .findFirst();
     }
 
-    /** Returns the name in token files and answers. */
+    /** Returns the role's name as it appears in token files and HTTP responses. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }

@@ -2,7 +2,10 @@ package io.sinkron.examples.migrate;
 
 import org.jspecify.annotations.NullMarked;
 
-/** How much was migrated, for the operator to compare. Cache keys include those that were deleted or have expired. */
+/**
+ * The numbers of migrated queues, messages and cache keys, for the migration's report. Cache keys include those that
+ * were deleted or have expired.
+ */
 @NullMarked
 record Counts(long queues, long messages, long cacheKeys) {
     static final Counts NONE = new Counts(0, 0, 0);

@@ -16,8 +16,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Writes the replicated state of an old cluster as a snapshot (an <em>image</em>) in the format of feature level 1.
- * That format is frozen, and every release can read it. This class writes the bytes itself instead of using the current
- * state tables, so that later changes to them don't affect it. Not thread-safe.
+ * That format is frozen, and every release since 0.1.0 can read it. This class writes the bytes itself instead of using
+ * the current state tables, so that later changes to them don't affect it. Not thread-safe.
  */
 @NullMarked
 final class FirstLevelImage {
@@ -329,8 +329,8 @@ final class FirstLevelImage {
     }
 
     /**
-     * Returns when the store may forget a removed or expired value, or just the idempotency keys of a value that stays;
-     * 0 for never.
+     * Returns when the store may clean up an entry; 0 for never. It then forgets a removed or expired value entirely.
+     * Of any other value, it forgets only the idempotency keys of the recent writes.
      */
     private long endMillis(OldValue value) {
         long expires = value.number("expiresAtMillis");

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * One run of {@code sinkron migrate}. The old directories and keys are only read.
  *
  * <p>The new directories are written to a temporary directory next to the target. That directory is renamed to the
- * target in the last step, after the keys in Redis have been copied. The target therefore exists only if the whole
+ * target in the last step, after the keys in Redis have been copied. The target therefore has content only if the whole
  * migration is done. A run after an interruption discards what it finds and begins again, with a new cluster id, so
  * that the results of two runs can't be mixed.
  */
@@ -37,8 +37,8 @@ public final class Migration {
     private static final String CLUSTER_ID = "new cluster: ";
 
     /**
-     * The settings that correspond to the old lock limits, in the same order. An empty name marks a limit that is a
-     * constant in this release.
+     * The settings that correspond to the first six of the old lock limits, in the same order. An empty name marks a
+     * limit that is a constant in this release.
      */
     private static final List<String> LOCK_SETTINGS =
             List.of("maxSessions", "maxLocks", "maxHolds", "", "maxWaitersPerLock", "maxWaits");
@@ -105,8 +105,8 @@ public final class Migration {
     }
 
     /**
-     * Infers which data the old cluster kept in Redis. Its log doesn't record that, but a cluster that used Redis has
-     * no queues or cache keys in its log.
+     * Infers which data the old cluster kept in Redis. Its log doesn't record that, but a cluster that always used
+     * Redis has no queues or cache keys in its log.
      */
     private External inferExternal() {
         boolean isInLog = hasDataInLog();

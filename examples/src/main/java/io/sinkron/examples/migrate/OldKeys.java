@@ -71,7 +71,7 @@ final class OldKeys implements AutoCloseable {
         redis = connection.sync();
     }
 
-    /** Parses the URI. The parser's own error message is not passed on, because it contains the password. */
+    /** Parses the URI. The parser's own error message is not passed on, because it may contain the password. */
     private static RedisURI parse(String uri) {
         try {
             return RedisURI.create(uri);
@@ -227,8 +227,8 @@ final class OldKeys implements AutoCloseable {
     }
 
     /**
-     * Scans the queue and cache keys that match a pattern, and passes each non-empty page to {@code use}. Keys of a
-     * longer prefix that merely begins with this one are skipped.
+     * Scans the queue and cache keys that match a pattern, and passes each non-empty page to {@code use}. The keys of a
+     * nested prefix, such as {@code shop:test:} within {@code shop:}, are skipped.
      */
     private void eachPage(String prefix, String pattern, Consumer<List<String>> use) {
         ScanArgs matching = ScanArgs.Builder.matches(prefix + pattern).limit(PAGE);

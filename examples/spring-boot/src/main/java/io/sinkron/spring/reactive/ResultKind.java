@@ -84,7 +84,7 @@ public enum ResultKind {
         return method.getParameterCount() - (KotlinDetector.isSuspendingFunction(method) ? 1 : 0);
     }
 
-    /** Whether the work begins with each subscription to the result. */
+    /** Whether the method returns a {@code Mono}, a {@code Flux} or a {@code Flow}, or is a suspending function. */
     public boolean isReactive() {
         return this != OTHER && this != FUTURE;
     }

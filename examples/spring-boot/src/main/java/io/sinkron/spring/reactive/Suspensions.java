@@ -8,7 +8,7 @@ import org.springframework.transaction.reactive.TransactionContext;
 
 /**
  * The transactions that an inner one has suspended, for example with {@code REQUIRES_NEW}. They all share one
- * {@link TransactionContext}, in whose resources this object is stored from the first suspension on.
+ * {@link TransactionContext}, which stores this object among its resources.
  *
  * <p>After a cancel, Spring rolls them back concurrently. Each then works with whatever connection and
  * {@code TransactionSynchronization} callbacks the context has at that moment, so a suspended transaction may never be
@@ -32,8 +32,8 @@ final class Suspensions {
     }
 
     /**
-     * Returns the action to run if a method is cancelled whose own transaction begins now. The action ends the
-     * transactions that were suspended within that method, because none of them can commit any more.
+     * Returns the action to run when a method is cancelled. Call this when the method's own transaction begins. The
+     * action ends the transactions that were suspended within that method, because none of them can commit any more.
      */
     static Runnable onCancel(TransactionContext springs) {
         int outside = find(springs).map(found -> found.suspended.size()).orElse(0);

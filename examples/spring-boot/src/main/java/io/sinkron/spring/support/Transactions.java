@@ -25,8 +25,8 @@ public final class Transactions {
     private Transactions() {}
 
     /**
-     * If the bean is a transaction manager, notes when its transactions begin, and checks locks directly before each
-     * commit that may write. If a check throws, the transaction rolls back.
+     * If the bean is a configurable, non-reactive transaction manager, notes when its transactions begin, and checks
+     * locks directly before each commit that may write. If a check throws, the transaction rolls back.
      *
      * @param holdsLocks whether the committing thread is within a locked method
      * @param check checks the locks of those methods
