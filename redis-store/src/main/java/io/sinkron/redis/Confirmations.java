@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Waits until the writes of one connection have reached the Redis replicas and the disk. {@code WAIT} and
  * {@code WAITAOF} cover everything that Redis had done up to their connection's last write, and block all later
- * commands on that connection. Only one <em>round</em> of these commands is therefore in progress at a time, and it
- * confirms every call that was answered before it. Thread-safe.
+ * commands on that connection. Calls therefore share a <em>round</em> of these commands, which confirms every call that
+ * was answered before it. Thread-safe.
  */
 @NullMarked
 final class Confirmations {
@@ -78,7 +78,7 @@ final class Confirmations {
 
     /**
      * @param loop the thread of the connection
-     * @param connection sends commands together
+     * @param connection sends a list of commands to Redis as one batch
      */
     Confirmations(
             RedisOptions options,
@@ -92,7 +92,7 @@ final class Confirmations {
         this.connection = connection;
     }
 
-    /** Returns whether an answer needs a confirmation. */
+    /** Returns whether writes must wait for replicas or for the disk. */
     boolean areNeeded() {
         return replicas > 0 || needsWaitAof;
     }

@@ -22,8 +22,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class IdExpiry {
     /**
-     * The maximum number of tracked queues, twice as many as a member keeps in memory as their owner. Further queues
-     * are not visited, so their ids are removed only by the operations on them.
+     * The maximum number of tracked queues. Further queues are not visited, so their ids are removed only by the
+     * operations on them.
      */
     private static final int MAX_QUEUES = 1 << 17;
 

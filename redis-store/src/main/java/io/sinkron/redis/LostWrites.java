@@ -30,8 +30,8 @@ final class LostWrites {
     static final Duration LISTED = Duration.ofMinutes(15);
 
     /**
-     * How long an unused queue's counts are remembered. This is half the time for which Redis keeps the owner's epoch
-     * of a dropped queue. After that time, a queue that another owner has dropped would look like a loss.
+     * How long an unused queue's counts are remembered. Redis keeps the owner's epoch of a dropped queue for a day. If
+     * the counts were remembered longer than that, a queue that another owner has dropped would look like a loss.
      */
     private static final Duration REMEMBERED = Duration.ofHours(12);
 
@@ -77,7 +77,10 @@ final class LostWrites {
         this.nanos = nanos;
     }
 
-    /** Call this before sending operations. Reads the queue's counts if its server or its owner's epoch is new. */
+    /**
+     * Call this before sending operations. Reads the queue's counts if its server or its owner's epoch is new, or
+     * forgets them if the operations drop the queue.
+     */
     void sending(String queue, long epoch, List<QueueOp> operations, RedisChannel channel) {
         String server = channel.server();
         Counts counts;
@@ -174,7 +177,8 @@ final class LostWrites {
     /**
      * Replaces the known counts with those found in Redis, and reports a loss if they have decreased.
      *
-     * @param claimed the epoch of the queue's last owner according to Redis; if it is newer, no loss is reported
+     * @param claimed the epoch of the queue's last owner according to Redis; if it is newer than the epoch of
+     *     {@code known}, no loss is reported
      */
     private synchronized void compare(String queue, Counts known, Counts found, long claimed) {
         found.usedAt = known.usedAt;

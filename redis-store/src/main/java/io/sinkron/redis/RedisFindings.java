@@ -24,7 +24,8 @@ final class RedisFindings {
     /**
      * Returns one finding for each problem, however many connections it affects.
      *
-     * @param refusal why this cluster may not use the keys in Redis; null if it may
+     * @param refusal why this cluster may not use the keys in Redis; null if it may. A refusal is returned as the only
+     *     finding
      */
     static List<Finding> of(List<RedisChannel> channels, @Nullable StoreException refusal) {
         if (refusal != null) {
@@ -53,8 +54,8 @@ final class RedisFindings {
 
     /**
      * Returns the finding for a risky Redis setting. Most risks are only warnings, because many operators accept them.
-     * It is an error if the Redis user {@code default} may not write, because even an orderly restart may then lose
-     * messages.
+     * It is an error if the Redis user {@code default} may not write, because an older Redis may then drop messages
+     * when it replays its append-only file, even after an orderly restart.
      */
     private static Finding notDurable(String setting, String risk) {
         Finding usual = FindingCode.REDIS_NOT_DURABLE.finding(setting, risk);

@@ -45,7 +45,7 @@ final class RedisTls {
 
     /**
      * @param chain the client's certificate and its issuers; empty unless the URI names them
-     * @param authorities empty unless the URI names them
+     * @param authorities the certificates of the trusted authorities; empty unless the URI names them
      */
     private record Loaded(
             Consumer<SslContextBuilder> configure, List<X509Certificate> chain, List<X509Certificate> authorities) {

@@ -144,7 +144,10 @@ final class Sentinels {
         }));
     }
 
-    /** Returns the newest report. It waits for each connected Sentinel, as that one may be running a fail-over. */
+    /**
+     * Queries all Sentinels, and returns the report with the highest epoch. It waits for every connected Sentinel,
+     * because any of them may be running a fail-over.
+     */
     private CompletableFuture<Report> ask() {
         List<SentinelConnection> all;
         synchronized (this) {
