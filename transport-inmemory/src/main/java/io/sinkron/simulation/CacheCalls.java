@@ -54,7 +54,7 @@ final class CacheCalls {
         this.journal = journal;
     }
 
-    /** Returns a proxy of the cache that records its calls. The same cache always gets the same proxy. */
+    /** Returns a proxy of the cache that records its reads and writes. The same cache always gets the same proxy. */
     Object telling(CoherentCache<?, ?> cache) {
         return proxies.computeIfAbsent(
                 cache,

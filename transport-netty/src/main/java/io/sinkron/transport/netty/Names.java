@@ -50,8 +50,9 @@ final class Names {
     }
 
     /**
-     * Returns the addresses to try, in order: a freshly resolved one if it differs, and then the one from the JVM's
-     * resolver. That resolver has sources that this class lacks, such as mDNS or the resolver of a VPN.
+     * Returns the addresses to try, in order: a freshly resolved one if the JVM's address seems outdated or is missing,
+     * and then the JVM's address. The JVM's resolver is still used because it has sources that this class lacks, such
+     * as mDNS or the resolver of a VPN.
      *
      * @param isRetry whether this is a later attempt to connect; the first attempt uses only the JVM's resolver
      */

@@ -8,9 +8,9 @@ import io.netty.channel.PendingWriteQueue;
 import java.nio.channels.ClosedChannelException;
 
 /**
- * Passes outgoing bytes to the socket in small portions, each after the previous one has been written. This saves
- * direct memory, into which Netty immediately copies everything that it is given. The remaining bytes wait in this
- * handler, and still count towards the channel's writability.
+ * Passes outgoing bytes to the socket in small pieces, and holds the rest back while 64 KiB or more are still
+ * unwritten. This saves direct memory, into which Netty immediately copies everything that it is given. The remaining
+ * bytes wait in this handler, and still count towards the channel's writability.
  *
  * <p>A failed write closes the channel, because bytes are then missing from the stream. Netty closes the channel by
  * itself only if the socket has failed, and not if TLS was shut down or memory ran out.

@@ -19,8 +19,8 @@ public final class DeltaDebugging {
      * further event can be removed.
      *
      * @param best returns the events of the smallest failing run so far
-     * @param stillFails runs with the given events; if it returns true, {@code best} must return at most those from
-     *     then on
+     * @param stillFails runs with the given events; if it returns true, {@code best} must from then on return those
+     *     events, or a subset of them
      */
     public static <T> void minimize(Supplier<List<T>> best, Predicate<List<T>> stillFails) {
         boolean isSmaller = true;

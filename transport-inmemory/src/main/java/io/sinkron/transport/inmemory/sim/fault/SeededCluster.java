@@ -94,7 +94,7 @@ public final class SeededCluster {
         return member;
     }
 
-    /** Adds a client with the first member's options, which doesn't run yet. */
+    /** Adds a client, which doesn't run yet. Its options are derived from the first member's. */
     public SimulatedClient addClient(NodeId id) {
         SimulatedClient client = new SimulatedClient(id, members.get(0).options(), world, delays.split(id.value()));
         clients.add(client);

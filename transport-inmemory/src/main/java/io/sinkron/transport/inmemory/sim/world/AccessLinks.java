@@ -20,7 +20,10 @@ public final class AccessLinks {
 
     AccessLinks() {}
 
-    /** Limits a machine's link to a rate in Mbit/s. Without a limit, sending takes no time, whatever the size. */
+    /**
+     * Limits a machine's link to a rate in Mbit/s. Between two machines without a limit, sending takes no time,
+     * whatever the size.
+     */
     public void rate(NodeId node, int megabitsPerSecond) {
         megabits.put(node, megabitsPerSecond);
     }

@@ -26,8 +26,9 @@ final class LaneQueues {
     private boolean isSending;
 
     /**
-     * The {@link Queue#servedNanos} of the lane that sent last. A lane that was idle resumes from this value, so that
-     * it can't save up sending time.
+     * Each lane counts its sending time, and the lane with the lowest count sends next. This is the count that the last
+     * sender had when it was chosen. An idle lane resumes from at least this value, so that it can't save up sending
+     * time.
      */
     private long servedNanos;
 

@@ -237,7 +237,7 @@ public abstract class SimulatedHost {
         return SimulatedNode.WALL_EPOCH_MILLIS + world.scheduler().nowNanos() / NANOS_PER_MILLI + wallOffMillis;
     }
 
-    /** Sets how far this host's wall clock is from the correct time. A member picks a new error at each start. */
+    /** Sets how far this host's wall clock is from the correct time. A member replaces this offset at each start. */
     public void setWallClock(long offMillis) {
         wallOffMillis = offMillis;
     }
@@ -584,7 +584,9 @@ public abstract class SimulatedHost {
         return true;
     }
 
-    /** Pauses the loop, the process or the whole machine for the given time. */
+    /**
+     * Pauses the loop, the process or the whole machine for the given time, unless the host is down or already paused.
+     */
     public void pause(long nanos, Stopped what) {
         if (!isUp || paused) {
             return;
