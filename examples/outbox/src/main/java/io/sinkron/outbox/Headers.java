@@ -21,7 +21,10 @@ final class Headers {
 
     private Headers() {}
 
-    /** Adds the outbox's headers. A send id that was copied from a received message is replaced. */
+    /**
+     * Adds the outbox's headers. If the message already has them, for example as copies from a received message, its
+     * business key is kept and its send id is replaced.
+     */
     static Message<Bytes> stamp(Message<Bytes> message, String rowKey, String sendId) {
         return message.header(BUSINESS_KEY, message.headers().getOrDefault(BUSINESS_KEY, rowKey))
                 .header(SEND_ID, sendId);

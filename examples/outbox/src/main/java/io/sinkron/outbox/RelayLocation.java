@@ -9,9 +9,10 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the senders of this process check that a running relay reads the outbox table that they write to. Each relay has
- * one instance, and looks up its own {@link Location} when a sender asks. It does so on the relay's thread, because on
- * a sender's thread a routing data source would select the sender's tenant.
+ * Lets a <i>sender</i>, which is a thread that inserts messages into an outbox table, check that a
+ * {@linkplain OutboxRelay relay} of this process reads that table. Each relay has one instance, and looks up its own
+ * {@link Location} when a sender asks. It does so on the relay's thread, because on a sender's thread a routing data
+ * source would select the sender's tenant.
  */
 @NullMarked
 final class RelayLocation {

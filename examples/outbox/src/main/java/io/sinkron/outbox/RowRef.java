@@ -6,8 +6,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 record RowRef(long id, String key, String resendToken, String queue, int sizeBytes) {
     /**
-     * Returns a value with which later statements check that the row is unchanged. A resend changes the value, and so
-     * does a restored database that reuses the id for another row.
+     * Returns a value with which later statements check that the row is unchanged. A {@linkplain Outbox#resend resend}
+     * changes the value, and so does a restored database that reuses the id for another row.
      */
     String version() {
         return key + resendToken;

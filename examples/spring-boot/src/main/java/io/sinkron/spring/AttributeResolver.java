@@ -26,7 +26,8 @@ record AttributeResolver(Environment environment, ConfigurableBeanFactory beans)
         if (!text.contains("#{")) {
             return text;
         }
-        // Arguments aren't available here. SpEL would evaluate them as null, and all calls would get the same lock.
+        // The annotated method's arguments aren't available here. SpEL would evaluate them as null, and all calls would
+        // get the same lock.
         Assert.isTrue(
                 !WITH_ARGUMENT.matcher(text).find(),
                 "#{…} is evaluated once, without the arguments; write a lock's name as 'account/' + #p0");

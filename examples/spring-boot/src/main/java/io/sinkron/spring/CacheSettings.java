@@ -193,8 +193,8 @@ final class CacheSettings {
     }
 
     /**
-     * Returns whether the cluster has reached {@link #BOUNDED_LEVEL}, and warns if it hasn't. The caller must then
-     * leave the option out, because that cluster would refuse the cache's writes and evictions.
+     * Returns whether the cluster has reached {@link #BOUNDED_LEVEL}, and warns if it hasn't. Below that level, the
+     * caller must leave the option out, because the cluster would refuse the cache's writes and evictions.
      */
     private static boolean isSupported(String option, String cache, int level) {
         if (level < BOUNDED_LEVEL) {

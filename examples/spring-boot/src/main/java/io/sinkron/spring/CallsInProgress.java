@@ -11,8 +11,8 @@ import org.jspecify.annotations.NullMarked;
  * <i>tick</i>, which is a scheduled time of its job. Thread-safe.
  *
  * <p>Spring's thread pool scheduler makes a schedule's next call only after the previous one has returned. With a cron
- * or fixed-rate schedule, its scheduler for virtual threads doesn't wait, so calls would pile up during a slow run.
- * This class allows about as many calls as the pool would make. With those schedules, Spring doesn't wait for a
+ * or fixed-rate schedule, Spring's scheduler for virtual threads doesn't wait, so calls would pile up during a slow
+ * run. This class allows about as many calls as the pool would make. With those schedules, Spring doesn't wait for a
  * reactive job either. Each call of a reactive job occupies a thread, so such a job is limited to one call at a time.
  */
 @NullMarked
@@ -24,8 +24,9 @@ final class CallsInProgress {
     synchronized boolean tryBegin(ScheduledJob job, long tick) {
         List<Long> calls = ticks.computeIfAbsent(job.name(), first -> new ArrayList<>());
         long earlier = calls.stream().filter(other -> other < tick).distinct().count();
-        // Allow one call for each schedule, and one more unless the job has only cron schedules. After a slow run,
-        // Spring's pool skips the missed times of a cron schedule, but calls a fixed-rate job again.
+        // Refuse a blocking job's call if calls for this many earlier ticks are in progress: one for each schedule, and
+        // one more unless the job has only cron schedules. After a slow run, Spring's pool skips the missed times of a
+        // cron schedule, but calls a fixed-rate job again.
         int room = job.schedules().size() + (job.cronScheduler().isPresent() ? 0 : 1);
         boolean isBusy =
                 job.kind().isReactive() ? !calls.isEmpty() : !job.schedules().isEmpty() && earlier >= room;

@@ -27,8 +27,8 @@ public final class CurrentLock {
     private boolean hasCommitted;
 
     private CurrentLock(LockHandle handle, String owner, @Nullable CurrentLock outer) {
-        // Inside a job, a @WithLock method hides the job's lock, so its own handle must also report the job's stop
-        // request.
+        // If a @RunOnce job calls a @WithLock method, get() returns that method's handle instead of the job's. The
+        // method's handle must therefore also report a request to stop the job.
         this.handle = outer != null && outer.handle instanceof JobLock job ? job.around(handle) : handle;
         this.owner = owner;
         this.outer = outer;

@@ -121,7 +121,10 @@ final class ListenerParameters {
         };
     }
 
-    /** Also checks the parameter's type, because Spring 6 overlooks a type-use {@code Nullable} such as JSpecify's. */
+    /**
+     * Returns whether a parameter is optional or nullable. Spring 6 overlooks a type-use {@code Nullable} such as
+     * JSpecify's, so this method also checks the annotations of the parameter's type.
+     */
     private static boolean isOptional(MethodParameter parameter) {
         return parameter.isOptional()
                 || Stream.of(parameter.getParameter().getAnnotatedType().getAnnotations())

@@ -38,8 +38,8 @@ record Namespace(String name) {
     }
 
     /**
-     * Fails the startup if the client's rights are limited to a service with another name. The cluster would refuse all
-     * caches and jobs of such a client.
+     * Fails the startup if the client's rights are limited to a service whose name differs from this namespace. The
+     * cluster would refuse all caches and jobs of such a client.
      */
     void checkAgainst(Rights rights) {
         if (!name.equals(rights.service())) {

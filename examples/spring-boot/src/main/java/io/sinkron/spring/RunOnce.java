@@ -72,8 +72,8 @@ public @interface RunOnce {
      * traffic, if scheduling is enabled and all schedules of the job are {@code cron} lines. It never makes up for a tick
      * that no instance has begun.
      *
-     * <p>A cluster whose state is full has no room to record attempts. Each call then counts its own, and a starting
-     * instance doesn't find the unfinished tick.
+     * <p>A cluster whose state is full has no room to record attempts. Each call then counts only its own attempts, and
+     * a starting instance doesn't find the unfinished tick.
      *
      * @return whether a tick is finished only when its job has returned normally, or has used all its attempts
      * @see LockOperations#runUntilDone

@@ -46,8 +46,8 @@ final class ShutdownWatch {
     }
 
     /**
-     * Ends the watch, and clears any interrupt that it has caused. The waiting thread must make this call. Returns true
-     * if the watch has interrupted the thread, but only from the first call.
+     * Ends the watch, and clears any interrupt that it has caused. The waiting thread must make this call. The first
+     * call returns whether the watch has interrupted the thread, and later calls return false.
      */
     boolean end() {
         synchronized (this) {

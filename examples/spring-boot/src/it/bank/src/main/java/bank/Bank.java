@@ -4,7 +4,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.scheduling.annotation.EnableScheduling;
 
-/** Needs a PostgreSQL database with the tables of schema.sql, which spring.r2dbc.url names. */
+/** A sample application. Set spring.r2dbc.url to a PostgreSQL database that has the tables of schema.sql. */
 @SpringBootApplication
 @EnableScheduling
 public class Bank {

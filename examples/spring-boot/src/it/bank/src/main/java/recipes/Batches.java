@@ -9,7 +9,7 @@ public class Batches {
     private final Bookings bookings;
 
     public interface Bookings {
-        /** Begins a transaction, and calls a method with the account's lock in it. */
+        /** Begins a transaction, and within it calls a {@code @WithLock} method that locks the same account. */
         Mono<Void> bookInTransaction(String account, long cents);
     }
 

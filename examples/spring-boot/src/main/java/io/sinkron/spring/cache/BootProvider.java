@@ -156,7 +156,8 @@ final class BootProvider {
     }
 
     /**
-     * Returns the parameter types of the provider's bean methods, except for the types that every application supplies.
+     * Returns the parameter types of the provider's bean methods, except for {@code ResourceLoader} and the classes of
+     * Spring Boot's cache configuration, which every application has.
      */
     private List<ResolvableType> parameters() {
         List<ResolvableType> parameters = new ArrayList<>();

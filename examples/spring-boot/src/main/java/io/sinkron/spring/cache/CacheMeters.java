@@ -50,6 +50,6 @@ public final class CacheMeters extends CacheMeterBinder<SinkronCache> {
 
     @Override
     protected void bindImplementationSpecificMetrics(MeterRegistry registry) {
-        // There are none here, because the node's own meters cover the implementation.
+        // No further meters are needed, because the node's own meters cover the implementation.
     }
 }

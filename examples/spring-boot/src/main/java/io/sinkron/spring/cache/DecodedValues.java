@@ -64,7 +64,7 @@ final class DecodedValues {
 
     /**
      * Keeps a value if it is immutable throughout. An {@code ArrayList} of such values is kept too, and each hit gets a
-     * list of its own with the same elements. The value counts at the size of its JSON.
+     * list of its own with the same elements. The size of the stored bytes counts towards the byte limit.
      *
      * @return whether the value qualified, and was kept
      */

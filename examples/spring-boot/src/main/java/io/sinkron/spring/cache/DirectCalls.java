@@ -52,7 +52,8 @@ final class DirectCalls {
      *
      * @return whether the value has objects of the application's classes, which a reader can decode only if it knows
      *     their type
-     * @throws IllegalArgumentException if writing would consume a part of the value, or load a lazy association
+     * @throws IllegalArgumentException if writing would consume a part of the value, or load a lazy association, or if
+     *     the value has too many objects
      */
     static boolean checkWritable(Object value) {
         Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());

@@ -138,8 +138,8 @@ final class KeyFields implements KeyText.Parts {
         StringJoiner text = new StringJoiner(",", "{", "}");
         for (Field field : hasEquals ? compared(part) : isExact ? ValueFields.of(type) : List.<Field>of()) {
             Object value = ValueFields.read(field, part);
-            // Reading a collection from outside the JDK may trigger lazy loading. Accept that only if the key's own
-            // equals() compares the field.
+            // A collection whose class isn't the JDK's may load its elements when it is read. Accept that only if the
+            // key's own equals() compares the field.
             boolean mayBeLazy =
                     (value instanceof Collection || value instanceof Map) && !ValueFields.isOfJdk(value.getClass());
             Assert.isTrue(hasEquals || !mayBeLazy, "a lazy collection");

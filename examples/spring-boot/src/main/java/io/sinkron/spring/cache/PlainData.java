@@ -118,7 +118,8 @@ final class PlainData {
     }
 
     /**
-     * Whether a class has the annotations that Jackson needs to write a cycle. Without them, its stack would overflow.
+     * Whether a class has the annotations that Jackson needs to write a cycle. Without them, Jackson would recurse
+     * until the stack overflows.
      */
     private static boolean declaresCycles(Class<?> type) {
         return ValueFields.hasAnnotation(type, "JsonIdentityInfo")

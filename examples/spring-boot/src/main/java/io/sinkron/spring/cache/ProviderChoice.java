@@ -105,8 +105,9 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
     }
 
     /**
-     * Registers the beans of Spring Boot's cache provider that also exist beside Sinkron's cache manager. It is called
-     * when the starter is switched off, so that the application can still inject those beans.
+     * Registers the beans of Spring Boot's cache provider other than its Spring cache manager, as the starter does when
+     * Sinkron provides the caches. It is called when the starter is switched off, so that the application can still
+     * inject those beans.
      */
     public static void keepOtherBeans(ConfigurableApplicationContext context, BeanDefinitionRegistry registry) {
         BeanDefinition manager = registry.getBeanDefinition(MANAGER);

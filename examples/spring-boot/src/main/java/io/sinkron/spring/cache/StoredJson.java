@@ -25,7 +25,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 record StoredJson(Bytes json, OptionalInt fingerprint, List<Integer> kinds) {
-    /** The basis in the header of an entry that every caller may read. */
+    /** The basis of an ordinary entry: its JSON is an exact copy, and it was written without a cache version. */
     static final long FOR_ALL = 0;
 
     private static final String DIGITS = " \t\n\r";

@@ -69,14 +69,17 @@ final class ValueFields {
         return loader == null || loader.equals(ClassLoader.getPlatformClassLoader());
     }
 
-    /** Returns the instance fields outside of the JDK's classes, in an order that is the same in every process. */
+    /**
+     * Returns the instance fields of a class and its superclasses, except those that a JDK class declares. Their order
+     * is the same in every process.
+     */
     static List<Field> of(Class<?> type) {
         return INSTANCE_FIELDS.get(type);
     }
 
     /**
-     * Returns whether {@link #of} covers all the state of a class, which means that the class inherits no fields from
-     * the JDK.
+     * Returns whether {@link #of} covers all the state of a class, which means that the class is not the JDK's, and its
+     * nearest JDK superclass is {@code Object}, {@code Record} or {@code Number}.
      */
     static boolean haveWholeState(Class<?> type) {
         Class<?> base = type;
@@ -99,8 +102,8 @@ final class ValueFields {
     }
 
     /**
-     * Returns whether a static field of the object's own class refers to the object. Programs may compare such a
-     * constant with {@code ==}, so a copy can't replace it.
+     * Returns whether a static field of the object's class, or of a superclass outside the JDK, refers to the object.
+     * Programs may compare such a constant with {@code ==}, so a copy can't replace it.
      */
     static boolean isConstant(Object value) {
         for (Field field : FIELDS.get(value.getClass())) {

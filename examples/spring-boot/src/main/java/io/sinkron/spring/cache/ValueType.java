@@ -36,8 +36,8 @@ record ValueType(
     }
 
     /**
-     * Returns the type that a method caches. If the method can return the class that is configured for the cache,
-     * values are encoded as that class.
+     * Returns the type that a method caches. If that type isn't generic, and the cache's configured class is assignable
+     * to it, values are encoded as the configured class.
      */
     static ValueType of(Method method, Class<?> beanClass, @Nullable Class<?> configured) {
         ResolvableType result = cached(returned(method, beanClass));

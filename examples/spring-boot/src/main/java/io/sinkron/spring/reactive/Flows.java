@@ -37,8 +37,8 @@ final class Flows {
      */
     static Object inheriting(Object flow) {
         Flow<Object> unlessCancelled = defer(context -> {
-            // Don't start after a cancel. The context elements, such as CoroutineWatch, may have missed this coroutine
-            // then.
+            // Don't start the flow after a cancel, because CoroutineWatch may not have seen this coroutine in time to
+            // keep the lock for it.
             JobKt.ensureActive(context);
             return cast(flow);
         });

@@ -77,7 +77,7 @@ public final class JobSubscription {
         }
     }
 
-    /** Returns the owner of the job's lock, which the locked methods within the job share. */
+    /** Returns the owner of the job's lock. A reactive method within the job that locks the same name shares it. */
     public String owner() {
         return owner;
     }

@@ -23,8 +23,8 @@ import reactor.util.context.ContextView;
  *
  * <p>Each subscription is a new lock owner, unless it runs within a method that holds the same lock, or within a
  * transaction. It then shares the owner of that {@link Scope}, and first acquires a second lock, its <i>turn</i>, which
- * excludes the other calls in the scope. A single owner for a whole chain of calls would let the concurrent calls of a
- * batch hold the same lock together. Thread-safe.
+ * excludes the scope's other calls for the same lock. Without the turn, those calls could hold the lock concurrently,
+ * because a lock is re-entrant for its owner. Thread-safe.
  */
 @NullMarked
 public final class LockedSubscription {
