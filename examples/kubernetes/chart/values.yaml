@@ -5,8 +5,9 @@ members: 3
 # have the same name. An existing cluster must keep its name.
 cluster: sinkron
 
-# The objects are named RELEASE-sinkron, or RELEASE if that contains "sinkron". nameOverride replaces the word "sinkron",
-# and fullnameOverride the whole name. The members and their volumes have this name, so an existing cluster must keep it.
+# The objects are named RELEASE-sinkron, or RELEASE if that contains "sinkron". nameOverride replaces the word
+# "sinkron", and fullnameOverride the whole name. The members and their volumes have this name, so an existing cluster
+# must keep it.
 nameOverride: ""
 fullnameOverride: ""
 
