@@ -13,14 +13,18 @@ import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.Schedule;
 import io.sinkron.queue.Message;
 import io.sinkron.runtime.LocalNode;
+import io.sinkron.runtime.LoneTransport;
 import io.sinkron.runtime.Platform;
 import io.sinkron.runtime.SystemPlatform;
+import io.sinkron.spi.ForwardingTransport;
 import io.sinkron.spi.LogStore;
+import io.sinkron.spi.Transport;
 import io.sinkron.wal.VolatileLogStore;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
@@ -168,6 +172,49 @@ class ErrorsTest {
         terms.await();
         lock("works").close();
         assertFalse(node.whenStopped().isDone());
+    }
+
+    @Test
+    void aJobsExceptionThatCannotBePrintedStopsNoNode() throws Exception {
+        CountDownLatch ticks = new CountDownLatch(2);
+        node.locks().schedule("job", Schedule.every(Duration.ofSeconds(1)), (due, lock) -> {
+            ticks.countDown();
+            throw new Unprintable();
+        });
+        assertTrue(ticks.await(20, SECONDS));
+        assertFalse(node.whenStopped().isDone());
+    }
+
+    /** Its message would print two entities that refer to each other. */
+    @SuppressWarnings("serial")
+    private static final class Unprintable extends RuntimeException {
+        @Override
+        public String getMessage() {
+            throw new StackOverflowError();
+        }
+    }
+
+    @Test
+    void anErrorInTheReportsOfAnAdapterStopsNoNode() throws Exception {
+        CountDownLatch reports = new CountDownLatch(4);
+        Transport broken = new ForwardingTransport(new LoneTransport()) {
+            @Override
+            public List<Finding> findings() {
+                reports.countDown();
+                throw new NoClassDefFoundError("Metrics");
+            }
+
+            @Override
+            public List<CertificateExpiry> certificates() {
+                throw new NoClassDefFoundError("Certificates");
+            }
+        };
+        try (Sinkron other =
+                Sinkron.builder().node("n2").volatileLog().transport(broken).start()) {
+            assertTrue(reports.await(20, SECONDS));
+            other.locks().lock("works", Duration.ofSeconds(20)).close();
+            assertTrue(other.cluster().findings().stream().anyMatch(FindingCode.DATA_MISSING::matches));
+        }
     }
 
     @Test

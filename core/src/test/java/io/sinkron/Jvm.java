@@ -8,10 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Runs the main method of a test in a process with its own limits. */
-final class Jvm {
+public final class Jvm {
     private Jvm() {}
 
-    static void assertSucceeds(Class<?> main, List<String> flags, String... arguments) throws Exception {
+    public static void assertSucceeds(Class<?> main, List<String> flags, String... arguments) throws Exception {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));

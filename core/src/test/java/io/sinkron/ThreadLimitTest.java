@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
+import io.sinkron.logging.LogWriter;
 import io.sinkron.runtime.SystemPlatform;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,6 +46,7 @@ class ThreadLimitTest {
                 .withLockAsync(request, CompletableFuture::completedFuture)
                 .thenRun(work::countDown);
         CompletableFuture<Object> event = new CompletableFuture<>();
+        CountDownLatch logged = new CountDownLatch(1);
 
         long usedKibibytes = Long.parseLong(
                 Files.readString(Path.of("/proc/self/status")).replaceFirst("(?s).*VmSize:\\s*(\\d+).*", "$1"));
@@ -58,6 +60,8 @@ class ThreadLimitTest {
         });
         SystemPlatform.runLater(Duration.ZERO, work::countDown);
         holder.close();
+        LogWriter.submit(logged::countDown, false);
+        assertTrue(logged.await(1, TimeUnit.MINUTES), "the node can log at the limit");
         Thread.sleep(1_000);
         limit(shell, "unlimited");
 

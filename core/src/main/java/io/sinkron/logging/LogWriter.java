@@ -10,7 +10,11 @@ import org.slf4j.LoggerFactory;
 /**
  * The thread that calls the logging backend on behalf of the {@link ServingThreads}. All nodes of the process share it,
  * so their lines keep their order. If the backend falls too far behind, further lines are dropped, and a later line
- * reports how many. The thread ends when it has been idle for a second. Thread-safe.
+ * reports how many.
+ *
+ * <p>The thread runs for as long as any node does, because it could not be started at the process's limit on threads,
+ * which is when a node has much to report. While it runs, a shutdown hook gives it time to write the waiting lines.
+ * Neither outlives the nodes, so they don't keep an undeployed application's class loader. Thread-safe.
  */
 @NullMarked
 public final class LogWriter {
@@ -20,12 +24,17 @@ public final class LogWriter {
     /** Further room for errors, so that a flood of warnings can't displace the reason why a node has stopped. */
     private static final int ERROR_RESERVE = 256;
 
-    private static final long IDLE_MILLIS = 1_000;
+    /** The thread ends if {@link #keepAlive} isn't called for this long. */
+    private static final long IDLE_MILLIS = 2_000;
+
+    /** The longest time by which a blocked backend delays the exit of the process. */
+    private static final long EXIT_MILLIS = 500;
 
     /** Guards itself and the fields below. It is never held while the backend runs. */
     private static final Deque<Line> LINES = new ArrayDeque<>();
 
     private static @Nullable Thread thread;
+    private static boolean isWanted;
     private static boolean isFinishing;
     private static long dropped;
 
@@ -48,7 +57,7 @@ public final class LogWriter {
             } else {
                 dropped++;
             }
-            resume();
+            keepAlive();
         }
     }
 
@@ -59,20 +68,14 @@ public final class LogWriter {
         }
     }
 
-    /**
-     * Wakes or starts the thread if lines wait. Nodes call this regularly, because an earlier attempt to start the
-     * thread may have failed at the process's limit on threads.
-     */
-    public static void resume() {
+    /** Starts or wakes the thread, and keeps it from ending for a while. Each running node calls this once a second. */
+    public static void keepAlive() {
         synchronized (LINES) {
-            if (thread != null) {
-                LINES.notifyAll();
-            } else if (!LINES.isEmpty()) {
+            isWanted = true;
+            LINES.notifyAll();
+            if (thread == null) {
                 try {
-                    Thread next = new Thread(null, LogWriter::writeLines, "sinkron-log", 0, false);
-                    next.setDaemon(true);
-                    next.start();
-                    thread = next;
+                    start();
                 } catch (OutOfMemoryError noThread) {
                     // The lines stay queued, and the next call of this method tries again.
                 }
@@ -80,16 +83,44 @@ public final class LogWriter {
         }
     }
 
+    private static void start() {
+        Thread hook = new Thread(null, LogWriter::awaitLines, "sinkron-log-exit", 0, false);
+        Thread writer = new Thread(null, () -> writeLines(hook), "sinkron-log", 0, false);
+        hook.setContextClassLoader(null);
+        writer.setContextClassLoader(null);
+        writer.setDaemon(true);
+        writer.start();
+        thread = writer;
+        try {
+            Runtime.getRuntime().addShutdownHook(hook);
+        } catch (IllegalStateException | SecurityException refused) {
+            // The process is already exiting, or forbids hooks. Closing a node still waits for the lines.
+        }
+    }
+
     /** Lets the thread end as soon as it has written all lines. Returns it, if there is one, for the caller to join. */
     public static Optional<Thread> finish() {
         synchronized (LINES) {
-            resume();
+            if (thread != null || !LINES.isEmpty()) {
+                keepAlive();
+            }
             isFinishing = thread != null;
             return Optional.ofNullable(thread);
         }
     }
 
-    private static void writeLines() {
+    private static void awaitLines() {
+        try {
+            Optional<Thread> writer = finish();
+            if (writer.isPresent()) {
+                writer.get().join(EXIT_MILLIS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static void writeLines(Thread hook) {
         for (Line line = next(); line != null; line = next()) {
             try {
                 Thread.currentThread().setContextClassLoader(line.loader());
@@ -98,18 +129,24 @@ public final class LogWriter {
             } catch (Throwable backendFailed) {
                 countDropped();
             }
+            Thread.currentThread().setContextClassLoader(null);
+        }
+        try {
+            Runtime.getRuntime().removeShutdownHook(hook);
+        } catch (IllegalStateException | SecurityException refused) {
+            // The hook is already running, or was never added.
         }
     }
 
-    /** Returns null if the thread is to end. */
-    @SuppressWarnings("WaitNotInLoop") // An early wake-up only ends the idle thread sooner.
+    /** Waits for the next line. Returns null if the thread is to end. */
     private static @Nullable Line next() {
         synchronized (LINES) {
-            if (LINES.isEmpty() && !isFinishing) {
+            while (LINES.isEmpty() && isWanted && !isFinishing) {
+                isWanted = false;
                 try {
                     LINES.wait(IDLE_MILLIS);
                 } catch (InterruptedException | OutOfMemoryError notNow) {
-                    // The thread ends unless a line has arrived.
+                    // An appender may have set the interrupt flag. If the thread ends, a running node restarts it.
                 }
             }
             if (LINES.isEmpty()) {

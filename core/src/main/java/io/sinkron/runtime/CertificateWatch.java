@@ -72,7 +72,7 @@ final class CertificateWatch {
                     found.computeIfAbsent(certificate, first -> EnumSet.copyOf(services))
                             .addAll(services);
                 }
-            } catch (Exception e) {
+            } catch (Throwable e) {
                 failures.add(Findings.missing(adapter, "certificates", e));
             }
         });

@@ -16,6 +16,15 @@ public final class Failures {
         return failure instanceof CompletionException && cause != null ? cause : failure;
     }
 
+    /** Returns the text of an application's exception, or only its class if the exception's own methods fail. */
+    public static String describe(Throwable failure) {
+        try {
+            return failure.toString();
+        } catch (Throwable unprintable) {
+            return failure.getClass().getName();
+        }
+    }
+
     /** Whether a call was refused because of an overload. The node already reports this as a finding and a metric. */
     public static boolean isOverload(Throwable failure) {
         return cause(failure) instanceof UnavailableException refused

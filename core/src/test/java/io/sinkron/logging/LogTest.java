@@ -7,12 +7,20 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import io.sinkron.FullHeapError;
+import io.sinkron.Jvm;
 import io.sinkron.TestLog;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(20)
 class LogTest {
@@ -67,6 +75,27 @@ class LogTest {
         log.warn("never written", new FullHeapError());
         assertEquals(List.of(), backend.events("never written"));
         assertEquals(1, backend.events("has dropped 1 log messages").size());
+    }
+
+    @Test
+    @Tag("slow")
+    void linesThatWaitAreWrittenBeforeTheProcessExits(@TempDir Path folder) throws Exception {
+        Path written = folder.resolve("written");
+        Jvm.assertSucceeds(LogTest.class, List.of(), written.toString());
+        assertTrue(Files.exists(written));
+    }
+
+    /** Exits while a slow backend is writing a line. */
+    public static void main(String[] arguments) throws IOException {
+        Path written = Path.of(arguments[0]);
+        File line = Files.createFile(written.resolveSibling("line")).toFile();
+        File target = written.toFile();
+        LogWriter.submit(
+                () -> {
+                    LockSupport.parkNanos(50_000_000);
+                    assertTrue(line.renameTo(target));
+                },
+                false);
     }
 
     private static List<String> texts(List<ILoggingEvent> events) {

@@ -174,11 +174,12 @@ final class CacheOutage {
 
     private synchronized void giveUp() {
         if (!missed.isEmpty()) {
-            LOG.warn(
-                    "The node has stopped before cache '{}' could evict {}. Other instances may serve old values;"
-                            + " clear the cache",
-                    cache,
-                    missed.contains(null) ? "all its keys" : missed.size() + " keys");
+            LOG.deferred()
+                    .warn(
+                            "The node has stopped before cache '{}' could evict {}. Other instances may serve old values;"
+                                    + " clear the cache",
+                            cache,
+                            missed.contains(null) ? "all its keys" : missed.size() + " keys");
         }
     }
 }
