@@ -45,7 +45,7 @@ public record MemoryUpkeep(
     }
 
     /**
-     * Creates a step whose horizon, if it has one, forgets dead keys at once.
+     * Creates a step in which the store forgets dead keys up to the horizon without waiting for their retention time.
      *
      * @param epoch the epoch of the active view
      * @param horizon the version up to which dead keys are forgotten; 0 for none

@@ -28,7 +28,7 @@ import org.jspecify.annotations.NullMarked;
  * @param isForAll whether the request is for a list of locks, as with {@code lockAll}, even if the list has only one
  * @param permits the number of permits if the lock is a semaphore; 0 for an ordinary lock
  * @param askedWait the wait that the caller asked for; the first request's {@code maxWait} is what remains of it
- * @param tick the number that identifies a job's run, for {@code runOnce} and {@code runUntilDone}; otherwise empty
+ * @param tick the number that identifies a job's run, if the request is for one; otherwise empty
  * @param isUntilDone whether the tick is used up only when its job has returned
  * @param isEssential whether the request must not be held back when the node is overloaded, because a job would miss
  *     its run
@@ -148,7 +148,10 @@ record Wanted(
                 .about(CallSubject.locks(first().lock(), requests.size() - 1));
     }
 
-    /** Returns the request with its wait reduced to the time that remains in the operation from {@link #begin}. */
+    /**
+     * Returns the request with its wait reduced to what remains of it. That is the operation's remaining time, minus
+     * the timeout of a call, which {@link #begin} added to the wait.
+     */
     Wanted rest(Operation<Grant> operation) {
         Duration left = Duration.ofNanos(operation.leftNanos()).minus(CallOptions.DEFAULT.timeout());
         // Round up, because commands count whole milliseconds and the wait must not end early.

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * own. Calls may be added on any thread.
  */
 final class BucketQueue<K> {
-    /** The most calls that wait for one bucket. */
+    /** The most calls in this queue. A bucket has one queue for blocking calls, and one for asynchronous calls. */
     static final int MAX_CALLS = 65_536;
 
     /**
