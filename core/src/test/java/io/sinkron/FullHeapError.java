@@ -16,6 +16,7 @@ public final class FullHeapError extends OutOfMemoryError {
     }
 
     /** Throws a new error of this kind. */
+    @SuppressWarnings("DoNotCallSuggester")
     public static void strike() {
         throw new FullHeapError();
     }
