@@ -18,6 +18,12 @@ import org.slf4j.spi.LocationAwareLogger;
  */
 @NullMarked
 public final class Log {
+    static {
+        // Load the classes that a line needs in advance. That fails for good if it first happens while the process has
+        // no free file descriptor or memory, which is when a warning is likely.
+        ServingThreads.run(LogWriter::loadClasses);
+    }
+
     private final Logger logger;
     private final boolean isAlwaysDeferred;
 

@@ -46,6 +46,11 @@ public final class LogWriter {
 
     private LogWriter() {}
 
+    /** Loads this class and the one that {@link #submit} needs. */
+    static void loadClasses() {
+        var unused = new Line(() -> {}, null);
+    }
+
     /**
      * Queues a call of the backend for the writer's thread, or drops it if the queue is full. Never waits for the
      * backend.
