@@ -10,6 +10,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.sinkron.Sinkron;
+import io.sinkron.TestLog;
 import io.sinkron.lock.LeaderElection;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
@@ -43,6 +44,7 @@ class LockLeftoversTest {
             careless.start();
             careless.join();
             node.locks().lock("account", SOON).close();
+            TestLog.awaitWritten();
             assertEquals(1, log.list.size());
             assertEquals(Level.WARN, log.list.get(0).getLevel());
             String message = log.list.get(0).getFormattedMessage();

@@ -9,6 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
+import io.sinkron.TestLog;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
@@ -66,6 +67,7 @@ class AbsentKeyWarningTest {
     }
 
     private List<String> warnings(CoherentCache<?, ?> cache) {
+        TestLog.awaitWritten();
         synchronized (log) {
             return log.list.stream()
                     .map(ILoggingEvent::getFormattedMessage)
