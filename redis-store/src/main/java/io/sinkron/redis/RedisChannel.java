@@ -347,7 +347,11 @@ final class RedisChannel {
         return !servers.owner().isKnown()
                 ? CompletableFuture.completedFuture(null)
                 : servers.owner().check(this).whenComplete((ours, error) -> {
-                    if (error != null && current != null && StoreErrors.sign(error) == Sign.SERVES) {
+                    if (error != null
+                            && current != null
+                            && StoreErrors.sign(error) == Sign.SERVES
+                            // A redirection says nothing about the owner, and the node is healthy.
+                            && !(target.isNode() && StoreErrors.isMoved(error))) {
                         note(current, Sign.REFUSES, StoreErrors.of(error).getMessage());
                     }
                 });

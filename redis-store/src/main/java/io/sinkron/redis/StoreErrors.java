@@ -58,6 +58,7 @@ final class StoreErrors {
     private static final Pattern ARGUMENTS = Pattern.compile("(?s), with args beginning with.*");
 
     private static final String OURS = "SINKRON ";
+    private static final String ANSWERED = "Redis answered: ";
 
     private StoreErrors() {}
 
@@ -70,6 +71,11 @@ final class StoreErrors {
     /** In a cluster, the keys are at another server, or on their way there; nothing was done. */
     static boolean isElsewhere(Throwable error) {
         return Set.of("MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN").contains(code(answer(error)));
+    }
+
+    /** Returns whether a Redis Cluster node has redirected the call, also if {@link #of} has converted the error. */
+    static boolean isMoved(Throwable error) {
+        return message(of(error)).startsWith(ANSWERED + "MOVED ");
     }
 
     /** Redis has no memory left for what may grow; nothing was done. */
@@ -202,7 +208,7 @@ final class StoreErrors {
         boolean isDirty = ours >= 0
                 ? message.startsWith("1", ours + OURS.length())
                 : !NOT_DONE.contains(code) && !NO_WRITES.contains(code);
-        String said = "Redis answered: " + text(message);
+        String said = ANSWERED + text(message);
         return code.equals("OOM") ? StoreException.ofFullStore(said, isDirty) : new StoreException(said, isDirty);
     }
 

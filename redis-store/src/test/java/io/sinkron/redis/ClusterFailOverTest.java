@@ -37,6 +37,9 @@ class ClusterFailOverTest {
                 allowSlots(cluster, false);
                 assertRefused(uri(cluster, 0), "NOPERM");
                 cluster.failOver(0, 3);
+                // The periodic checks reach the former primary first, and must not close the connection to it.
+                cluster.node(0).command("CONFIG", "RESETSTAT");
+                cluster.node(0).awaitReply("errorstat_MOVED", "INFO", "errorstats");
                 assertServes(all);
                 allowSlots(cluster, true);
 
