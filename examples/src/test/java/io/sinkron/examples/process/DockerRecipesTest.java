@@ -77,7 +77,7 @@ class DockerRecipesTest {
 
     @Test
     void composeServesAClientOnTheHostAndIsRestoredFromItsBackup() throws Exception {
-        String servers = Manual.block(START, "mainClass=Client").split("\"", -1)[1];
+        String servers = Manual.block(START, "mainClass=Client").split("exec\\.args=|\"\\s*$", -1)[1];
         docker.play(Manual.block(PAGE, "up --build"));
         assertTrue(docker.output().contains("n3"), docker.output());
         assertEquals("this is visit 1", visit(servers));
