@@ -50,7 +50,10 @@ final class ClusterSlots {
     /** The primary of each slot; null if it was never known. The array is replaced as a whole, never modified. */
     private volatile @Nullable Host[] primaries = new Host[SlotHash.SLOT_COUNT];
 
-    /** The nodes that can be asked for the slots. This field and those below are guarded by {@code this}. */
+    /**
+     * The nodes that can be asked for the slots. This field and the non-volatile ones below are guarded by {@code
+     * this}.
+     */
     private List<Host> nodes;
 
     private @Nullable Source source;
@@ -160,7 +163,10 @@ final class ClusterSlots {
         }
     }
 
-    /** @param reply of {@code CLUSTER SLOTS}: for each range its first and last slot, its primary, and its replicas */
+    /**
+     * Updates the table from a reply to {@code CLUSTER SLOTS}. For each range of slots, the reply lists its first and
+     * last slot, its primary, and its replicas.
+     */
     private synchronized void accept(Host asked, List<Object> reply) {
         @Nullable Host[] found = primaries.clone();
         Set<Host> named = new LinkedHashSet<>();

@@ -76,7 +76,7 @@ final class RedisAddress {
     private final Map<String, String> parameters = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     private final List<String> warnings = new ArrayList<>();
 
-    /** @throws IllegalArgumentException if the text is no Redis URI */
+    /** @throws IllegalArgumentException if the text is not a valid Redis URI */
     RedisAddress(String uri) {
         String text = uri.strip();
         Matcher start = SCHEME.matcher(text);
