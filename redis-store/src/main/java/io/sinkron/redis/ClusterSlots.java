@@ -51,8 +51,8 @@ final class ClusterSlots {
     private volatile @Nullable Host[] primaries = new Host[SlotHash.SLOT_COUNT];
 
     /**
-     * The nodes that can be asked for the slots. This field and the non-volatile ones below are guarded by {@code
-     * this}.
+     * The nodes that can be asked for the slots. This field and the non-volatile ones below are guarded by
+     * {@code this}.
      */
     private List<Host> nodes;
 

@@ -71,7 +71,7 @@ public final class KeyText {
 
     /**
      * Returns whether an object has only the default {@code toString()}, whose result differs from process to process.
-     * Always false for a {@linkplain #isContainer container}, a number or a {@code CharSequence}.
+     * Always false for a container (such as an array or a collection), a number or a {@code CharSequence}.
      */
     public static boolean isWithoutText(Object part) {
         return !HAS_TO_STRING.get(part.getClass())
