@@ -31,7 +31,10 @@ final class CrashBackoff {
      */
     private static final long[] PAUSE_MINUTES = {1, 4, 16, 60};
 
-    /** How long {@link #forget} waits. It is short, because a closing node gives a job only a second to clean up. */
+    /**
+     * How long {@link #forget} waits. It is short, because a closing node gives an interrupted job at most a second to
+     * clean up.
+     */
     private static final Duration FORGET_PATIENCE = Duration.ofMillis(500);
 
     private final Calls calls;

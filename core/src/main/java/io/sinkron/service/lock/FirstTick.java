@@ -13,9 +13,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Records that a job's first run has started, so that the run is repeated if its process dies. A <em>tick</em>
- * identifies a run by its scheduled time. A new timer catches up on a missed tick only if the cluster has an earlier
- * tick of the job. If the job has none yet, this class therefore records the millisecond before the run's own tick.
+ * Records that the first run of a {@code scheduleUntilDone} job has started, so that the run is repeated if its process
+ * dies. A <em>tick</em> identifies a run by its scheduled time. A new timer catches up on a missed tick only if the
+ * cluster has an earlier tick of the job. If the job has none yet, this class therefore records the millisecond before
+ * the run's own tick.
  */
 @NullMarked
 final class FirstTick {

@@ -25,10 +25,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Adapts the cluster's locks to {@link Lock}. Each thread's lock handles are kept in this class, so all {@code Lock}
- * objects with the same name act as one lock. Only the thread that holds such a lock can unlock it. The lock is
- * therefore released automatically when that thread dies, or when the queue handler's run ({@link HandlerRun}) that
- * acquired it ends. Thread-safe.
+ * Adapts the cluster's locks to {@link Lock}. Each thread's lock handles are kept in this object, so all its
+ * {@code Lock} objects with the same name and mode act as one lock. Only the thread that holds such a lock can unlock
+ * it. The lock is therefore released automatically when that thread dies, or when the queue handler's run
+ * ({@link HandlerRun}) that acquired it ends. Thread-safe.
  */
 @NullMarked
 final class JdkLocks {

@@ -11,11 +11,12 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Runs the application's {@code onLost} actions once, when a lock, a session or a leadership has ended, and reports
- * when they have returned. The actions start immediately, even if the application's executor is busy. Thread-safe.
+ * when they have returned. The actions start within about 20 ms, even if the application's executor is busy.
+ * Thread-safe.
  */
 @NullMarked
 final class LossNotice {
-    /** How long a close waits by default for the {@code onLost} actions to return. */
+    /** How long a closing session, or a leader whose task has ended, waits for the {@code onLost} actions to return. */
     static final Duration PATIENCE = Duration.ofSeconds(1);
 
     private static final Log LOG = Log.of(LossNotice.class);

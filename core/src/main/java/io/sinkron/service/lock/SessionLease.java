@@ -26,7 +26,9 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class SessionLease {
-    /** The pause before a command of a session is repeated. */
+    /**
+     * The pause before a failed command of a session, such as a release, is retried. Keepalives use a different pause.
+     */
     static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final Calls calls;

@@ -23,15 +23,15 @@ import org.jspecify.annotations.NullMarked;
 /**
  * The locks that one acquire call requests, and its options. The factory methods validate them.
  *
- * @param requests one lock, or several to be acquired atomically; the owner, wait, label and deadlock policy of the
- *     first apply to all
+ * @param requests one lock, or several to be acquired atomically; the owner, wait, label, maximum hold time and
+ *     deadlock policy of the first apply to all
  * @param isForAll whether the request is for a list of locks, as with {@code lockAll}, even if the list has only one
  * @param permits the number of permits if the lock is a semaphore; 0 for an ordinary lock
  * @param askedWait the wait that the caller asked for; the first request's {@code maxWait} is what remains of it
  * @param tick the number that identifies a job's run, if the request is for one; otherwise empty
  * @param isUntilDone whether the tick is used up only when its job has returned
- * @param isEssential whether the request must not be held back when the node is overloaded, because a job would miss
- *     its run
+ * @param isEssential whether an overloaded node must not hold the request back, because a job would miss its run. A
+ *     request with a tick is exempt even without this flag
  */
 @NullMarked
 record Wanted(

@@ -25,8 +25,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls of one process that wait for one bucket, in the order of their arrival. They are served in steps, one step
- * at a time, and each step is one call of the cache:
+ * The calls that wait for one bucket at one proxy manager, in the order of their arrival. A queue holds either blocking
+ * or asynchronous calls. They are served in steps, one step at a time, and each step is one call of the cache:
  *
  * <ul>
  * <li>A <em>read</em> comes first, and runs the calls on the bucket that it finds. If they change nothing, as when the

@@ -36,15 +36,15 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>A bucket is changed in {@link CoherentCache#compute}, so processes get exclusive access to it in turn, instead of
- * competing in a compare-and-swap loop. The calls that wait for a bucket at one proxy manager share one write, so use
- * one proxy manager in a process. A call that changes nothing, such as one that an empty bucket refuses, is answered
- * from the node's local copy of the bucket if it has a valid one. Bucket4j refills by the wall clock of the calling
- * process, so keep the clocks synchronized. Thread-safe.
+ * competing in a compare-and-swap loop. The calls that wait for a bucket at one proxy manager are written in batches,
+ * so use one proxy manager in a process. A call that changes nothing, such as one that an empty bucket refuses, is
+ * answered from the node's local copy of the bucket if it has a valid one. Bucket4j refills by the wall clock of the
+ * calling process, so keep the clocks synchronized. Thread-safe.
  *
- * <p>A call ends within {@link Builder#requestTimeout}, or else within the cache's {@code timeout}. It fails with the
- * {@link io.sinkron.SinkronException} family, or with Bucket4j's {@code TimeoutException} if its request timeout passes
- * while it waits for its next read or write of the cache. At most 65,536 blocked and as many asynchronous calls may
- * wait for one bucket.
+ * <p>A call ends within {@link Builder#requestTimeout}, or within the cache's {@code timeout} if no request timeout is
+ * set. It fails with the {@link io.sinkron.SinkronException} family, or with Bucket4j's {@code TimeoutException} if its
+ * request timeout passes while it waits for its next read or write of the cache. At most 65,536 blocked and as many
+ * asynchronous calls may wait for one bucket.
  *
  * <p>Buckets are changed on the node's threads, also if the node or the cache has an executor. The node's executor runs
  * only the continuations of asynchronous calls. A result is delivered only when that executor has a free thread, so its
