@@ -82,7 +82,7 @@ final class SkippedJobs {
     }
 
     /**
-     * Handles a tick that was refused because it is past or its job is paused. Blocks while it reads the job's last tick.
+     * Handles a tick that was refused because it is past or its job is paused. Blocks to read the job's last tick.
      *
      * @throws SinkronException if the job is stuck behind a tick in the future
      */
