@@ -17,6 +17,7 @@ import io.sinkron.Finding;
 import io.sinkron.FindingCode;
 import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
+import io.sinkron.TestLog;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.cluster.NodeEvent;
@@ -59,12 +60,14 @@ class RedisAwayTest {
         Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();
+        TestLog.awaitWritten();
         root.addAppender(lines);
         try {
             serve(redis.uri());
             assertEquals(1, node.cluster().status().active().epoch());
             node.close();
         } finally {
+            TestLog.awaitWritten();
             root.detachAppender(lines);
         }
         assertEquals(

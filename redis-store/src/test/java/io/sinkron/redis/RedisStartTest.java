@@ -58,6 +58,7 @@ class RedisStartTest {
         routes.setLevel(Level.INFO);
         lettuce.setLevel(Level.WARN);
         log.start();
+        TestLog.awaitWritten();
         root.addAppender(log);
     }
 

@@ -502,12 +502,14 @@ abstract class OutboxContract {
     List<String> warningsOfCommitsTo(DataSource target) throws SQLException {
         ManagedOutbox outbox = new ManagedOutbox(database.pool);
         OutboxRelay relay = outbox.startRelay(node, Duration.ofDays(1), false);
-        try (Warnings warnings = new Warnings(ManagedOutbox.class);
+        Warnings warnings = new Warnings(ManagedOutbox.class);
+        // The relay's thread logs the warning, at the latest while the relay closes.
+        try (warnings;
                 relay) {
             commit(outbox, target);
             commit(outbox, target);
-            return warnings.lines();
         }
+        return warnings.lines();
     }
 
     void commit(ManagedOutbox outbox, DataSource target) throws SQLException {

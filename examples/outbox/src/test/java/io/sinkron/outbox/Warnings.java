@@ -15,6 +15,7 @@ final class Warnings extends AppenderBase<ILoggingEvent> implements AutoCloseabl
     private final Logger logger;
 
     Warnings(Class<?> source) {
+        TestLog.awaitWritten();
         logger = (Logger) LoggerFactory.getLogger(source);
         logger.setLevel(Level.WARN);
         logger.setAdditive(false);
@@ -34,6 +35,7 @@ final class Warnings extends AppenderBase<ILoggingEvent> implements AutoCloseabl
 
     @Override
     public void close() {
+        TestLog.awaitWritten();
         logger.detachAppender(this);
         logger.setAdditive(true);
         logger.setLevel(null);

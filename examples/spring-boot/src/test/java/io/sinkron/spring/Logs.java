@@ -43,6 +43,7 @@ final class Logs extends AppenderBase<ILoggingEvent> implements AutoCloseable {
 
     @Override
     public void close() {
+        TestLog.awaitWritten();
         logger.detachAppender(this);
         logger.setLevel(before);
     }

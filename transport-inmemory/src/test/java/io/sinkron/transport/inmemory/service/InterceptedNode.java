@@ -12,6 +12,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.sinkron.TestLog;
 import io.sinkron.Answer;
 import io.sinkron.Refusal;
 import io.sinkron.Sinkron;
@@ -432,6 +433,7 @@ final class InterceptedNode implements InvocationInterceptor {
             throws Throwable {
         Logger logger = (Logger) LoggerFactory.getLogger("io.sinkron.service");
         log.start();
+        TestLog.awaitWritten();
         logger.addAppender(log);
         logger.setLevel(Level.WARN);
         logger.setAdditive(false);

@@ -9,6 +9,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.sinkron.TestLog;
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
@@ -73,6 +74,7 @@ class ConsumersTest {
         log.start();
         logger.setLevel(Level.WARN);
         logger.setAdditive(false);
+        TestLog.awaitWritten();
         logger.addAppender(log);
     }
 
