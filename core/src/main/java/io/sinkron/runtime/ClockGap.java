@@ -60,8 +60,8 @@ final class ClockGap {
 
     /**
      * Returns the wall-clock time at a node's start, corrected by the gap that is saved in its store. If the clock was
-     * more than 15 minutes behind, the result is capped at 15 minutes after the last log entry. If such a clock has
-     * since reached the time of that entry, it is assumed to have been corrected, and is used as it is.
+     * more than 15 minutes behind, the result is capped at 15 minutes after the last log entry. But if that slow clock
+     * now shows the time of that entry or later, it is assumed to have been set right, and is returned unchanged.
      *
      * @param lastStampMillis the cluster time of the last entry in the node's log
      */

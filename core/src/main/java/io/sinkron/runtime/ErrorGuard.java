@@ -6,9 +6,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Notices when an {@link Error} aborts the library's own code on a thread or timer of one node. Such code can't be
- * resumed: a consumer or a session would silently lack its next step. So the node stops, which the application can see.
- * The code that calls a handler, loader or job catches their errors before they get here.
+ * Notices when an {@link Error} aborts the library's own code on a thread or timer of one node. The aborted code can't
+ * be resumed, so a consumer or a session that depends on it would hang unnoticed. The guard therefore stops the node,
+ * which makes the failure visible to the application. The code that calls a handler, loader or job catches their errors
+ * before they get here.
  *
  * <p>The usual error is a full heap, so nothing on the way from an error to the stop allocates memory. Thread-safe.
  */

@@ -17,8 +17,8 @@ public final class Interrupter {
     private static final Log LOG = Log.of(Interrupter.class);
 
     /**
-     * The number of short waits that {@link #end} makes. With one long wait, a single pause of the process could use up
-     * the whole time.
+     * The number of short steps into which {@link #end} divides its wait for an interrupt to be delivered. A pause of
+     * the whole process, such as a garbage collection, then uses up only one step instead of the entire wait.
      */
     private static final int END_STEPS = 10;
 

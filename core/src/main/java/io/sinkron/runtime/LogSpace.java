@@ -30,8 +30,8 @@ public sealed interface LogSpace {
     int SNAPSHOT_PART = 8;
 
     /**
-     * The divisor of the log's space that limits both the replicated state and the log entries after the last snapshot.
-     * {@link LogStore#stateRoomBytes} applies the same fraction to a disk.
+     * The replicated state, and the log entries after the last snapshot, may each use the available space divided by
+     * this number. {@link LogStore#stateRoomBytes} applies the same fraction to a disk.
      */
     int STATE_PART = 4;
 
@@ -103,7 +103,8 @@ public sealed interface LogSpace {
         @Override
         public LogStore open(String owner) throws IOException {
             // An empty directory takes its first incarnation from the wall clock. If the directory was wiped, that
-            // number is greater than all it had before, so other nodes can't mistake this start for an earlier one.
+            // number exceeds all of the node's earlier incarnations, so other nodes can't mistake this start for an
+            // earlier one.
             return new FileLogStore(FileDisk.open(directory), files, System.currentTimeMillis())
                     .ownedBy(owner)
                     .skippingStarts(new SecureRandom().nextInt(MOST_SKIPPED_STARTS));

@@ -5,9 +5,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wakes threads that wait for a change of some state, as a monitor's {@code notifyAll} does, but for {@link
- * Platform#await}. A waiting thread checks the state and calls {@link #next} under the lock that guards the state, and
- * waits after it has released that lock. Thread-safe.
+ * Wakes threads that wait for a change of some state, as a monitor's {@code notifyAll} does, but through a future that
+ * they pass to {@link Platform#await}. A waiting thread checks the state and calls {@link #next} under the lock that
+ * guards the state, and waits after it has released that lock. Thread-safe.
  */
 @NullMarked
 public final class Signal {

@@ -48,7 +48,7 @@ final class SnapshotWorker implements Runnable {
         tasks.add(task);
     }
 
-    /** Stops the thread. The result of the present step is lost, as in a crash. */
+    /** Stops the thread. The result of the task in progress is lost, as in a crash. */
     void stop(Platform platform) {
         isStopped = true;
         new Interrupter(platform, thread).interrupt();

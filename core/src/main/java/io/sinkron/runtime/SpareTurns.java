@@ -14,8 +14,9 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class SpareTurns {
     /**
-     * How long the total limit, {@link #places}, applies to every share after several shares have reached it together.
-     * A waiting share calls {@link #hasTurn} more often than this, so the limit holds for as long as the share waits.
+     * How long the total limit, {@link #places}, stays in force after a share was refused because of other shares'
+     * queries. Meanwhile it also applies to a share that runs all current queries, so that this share can't crowd out
+     * the refused one. A refused share calls {@link #hasTurn} again within this time, which renews the period.
      */
     private static final long ASKING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 

@@ -61,8 +61,8 @@ public final class StatusFindings {
     }
 
     /**
-     * Returns the finding for a missing lease. Its default advice is to look for process pauses, so the advice is
-     * replaced if the status points to another cause.
+     * Returns the finding for a missing lease. Its default advice, to look for process pauses, is replaced if the
+     * status points to another cause.
      */
     private static Finding noLease(NodeStatus status) {
         Finding usual = FindingCode.NO_LEASE.finding("this node has no valid lease");
@@ -78,8 +78,8 @@ public final class StatusFindings {
                         status.silent().contains(voter) || !status.heard().contains(voter))
                 .toList();
         if (missing.isEmpty() || voters.size() - missing.size() >= Configuration.majority(voters.size())) {
-            // A majority may be down even so: this finding is logged as soon as the lease expires, which is some
-            // seconds before the status lists an unreachable member as silent.
+            // The status shows a live majority, but it may be outdated: this finding is logged as soon as the lease
+            // expires, which is some seconds before the status lists an unreachable member as silent.
             return usual.withAction("A lease needs a leader, so check that a majority of the members runs and can be"
                     + " reached. If it does and this repeats, look for pauses of their processes.");
         }
