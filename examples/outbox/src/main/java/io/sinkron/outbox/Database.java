@@ -105,8 +105,9 @@ record Database(DataSource source, int timeoutSeconds) {
     }
 
     /**
-     * Keeps PostgreSQL from caching a plan. The plan for a small table scans all rows, and would still be used for a
-     * sudden backlog until the table is next analyzed. JDBC has no method for this.
+     * Keeps PostgreSQL from caching the statement's plan. A plan made while the table is small scans all rows, and
+     * would stay in use during a sudden backlog, until the table is next analyzed. Standard JDBC has no such setting,
+     * so this method calls the PostgreSQL driver by reflection.
      */
     private static void planEachTime(PreparedStatement statement) throws SQLException {
         try {

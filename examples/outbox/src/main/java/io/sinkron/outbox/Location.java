@@ -21,8 +21,7 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 record Location(String url, String server, String table, String description) {
     /**
-     * The SQL states of PostgreSQL, of MySQL and MariaDB, and two more of H2, which all mean that a table doesn't
-     * exist.
+     * The SQL states for a missing table: 42P01 in PostgreSQL, 42S02 in MySQL and MariaDB, and 42S02 to 42S04 in H2.
      */
     private static final Set<String> MISSING_TABLE = Set.of("42P01", "42S02", "42S03", "42S04");
 
@@ -57,8 +56,8 @@ record Location(String url, String server, String table, String description) {
     }
 
     /**
-     * Whether both locations refer to the same table. Either the URL or the server may differ, because a server can
-     * have several URLs, and a proxy behind one URL can pass a query to a read replica.
+     * Whether both locations refer to the same table. It is enough that either the URL or the server matches, because a
+     * server can have several URLs, and a proxy behind one URL can pass a query to a read replica.
      */
     boolean isSameOutbox(@Nullable Location other) {
         return other != null && table.equals(other.table) && (url.equals(other.url) || server.equals(other.server));

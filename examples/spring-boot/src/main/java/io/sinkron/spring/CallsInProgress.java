@@ -24,9 +24,9 @@ final class CallsInProgress {
     synchronized boolean tryBegin(ScheduledJob job, long tick) {
         List<Long> calls = ticks.computeIfAbsent(job.name(), first -> new ArrayList<>());
         long earlier = calls.stream().filter(other -> other < tick).distinct().count();
-        // Refuse a blocking job's call if calls for this many earlier ticks are in progress: one for each schedule, and
-        // one more unless the job has only cron schedules. After a slow run, Spring's pool skips the missed times of a
-        // cron schedule, but calls a fixed-rate job again.
+        // A blocking job's call is refused once calls for this many earlier ticks are in progress. The limit imitates
+        // Spring's thread pool scheduler, which runs one call per schedule at a time. A job with a schedule other than
+        // cron gets one more, because the pool makes up for missed fixed-rate calls, but skips missed cron times.
         int room = job.schedules().size() + (job.cronScheduler().isPresent() ? 0 : 1);
         boolean isBusy =
                 job.kind().isReactive() ? !calls.isEmpty() : !job.schedules().isEmpty() && earlier >= room;

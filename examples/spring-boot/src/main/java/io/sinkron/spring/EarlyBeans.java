@@ -66,7 +66,8 @@ final class EarlyBeans implements BeanFactoryPostProcessor, SmartInitializingSin
 
     @Override
     public void afterSingletonsInstantiated() {
-        // If a test has replaced QueueListeners, all beans were recorded as early, and none is processed here.
+        // There is no QueueListeners bean if a test has replaced it. In that case note() has mistaken every bean for an
+        // early one, so it is right to process none of them.
         beans.getBeansOfType(QueueListeners.class, false, false).values().forEach(this::process);
         missed.clear();
     }

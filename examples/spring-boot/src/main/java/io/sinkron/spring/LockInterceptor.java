@@ -58,8 +58,8 @@ final class LockInterceptor implements MethodInterceptor {
         try {
             return CurrentLock.proceed(call, lock, owner);
         } finally {
-            // The method's own transaction has ended, so a current one is the caller's. Hold the lock until that one
-            // ends.
+            // The method's own transaction has ended by now, so any current transaction belongs to the caller. Hold the
+            // lock until the caller's transaction ends.
             Transaction transaction = Transactions.current();
             if (transaction != null) {
                 transaction.hold(() -> LostLocks.check(lock), lock::close);

@@ -6,14 +6,14 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
-/** Decides whether this node can call the HTTP API of another member. It resolves no name, because that may block. */
+/** Decides whether this node can call another member's HTTP API. It makes no DNS lookups, because they may block. */
 @NullMarked
 final class MemberApis {
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d+){3}|\\[(::|(0:){7})1]");
 
     private MemberApis() {}
 
-    /** Whether a member is live, and has an API at an address that leads to it from this node. */
+    /** Whether a member is live and has an HTTP address at which this node can reach it. */
     static boolean canAsk(ClusterMember member, ClusterService cluster) {
         String own = cluster.members().stream()
                 .filter(each -> each.id().equals(cluster.self()))

@@ -38,9 +38,10 @@ record OldCluster(
         List<NodeId> learners,
         SortedMap<NodeId, String> addresses) {
     /**
-     * How far a directory's start number may be ahead of the last one in the log. Start numbers begin at the time of
-     * the first start in milliseconds, and grow by one per start. No node starts this often without joining, so a
-     * larger gap means that the directory belongs to another node.
+     * How far a directory's start number (its <i>incarnation</i>) may be ahead of the last one that the log has for its
+     * node. Start numbers begin at the time of the first start in milliseconds, and grow by one per start. No node
+     * restarts this many times without rejoining the cluster, so a larger gap means that the directory belongs to
+     * another node.
      */
     private static final long MOST_UNSEEN_STARTS = 100_000;
 

@@ -36,8 +36,8 @@ final class CoroutineWatch extends AbstractCoroutineContextElement implements Th
     private final AtomicBoolean hasLeft = new AtomicBoolean();
 
     /**
-     * Wraps the caller's continuation to add to its context, from which Spring takes the context of the function's
-     * coroutine.
+     * Wraps the caller's continuation to add elements to its context. Spring uses that context for the function's
+     * coroutine, which therefore inherits the elements.
      */
     private record Caller(Continuation<Object> original, CoroutineContext added) implements Continuation<Object> {
         @Override
@@ -52,7 +52,8 @@ final class CoroutineWatch extends AbstractCoroutineContextElement implements Th
     }
 
     private CoroutineWatch(Hold call) {
-        // With a key of its own, the watch of an inner lock doesn't replace that of an outer one.
+        // A coroutine context holds one element per key. Give each watch its own key, so that the watch of an inner
+        // lock doesn't replace that of an outer lock.
         super(new CoroutineContext.Key<CoroutineWatch>() {});
         this.call = call;
     }
@@ -98,9 +99,10 @@ final class CoroutineWatch extends AbstractCoroutineContextElement implements Th
     }
 
     /**
-     * Keeps the lock until one more unfinished job has ended, if there is one. After a cancel this runs each time that
-     * a user of the lock leaves, because one search is not enough: a {@code finally} block may start and cancel further
-     * jobs, and a cancel reaches a flow within a transaction only when that flow first suspends.
+     * Looks for an unfinished job that is the function's body or was cancelled, and keeps the lock until that job ends.
+     * After a cancel, this runs at every {@link Hold#leave}, because more cancelled jobs can appear later: a
+     * {@code finally} block may start and cancel jobs, and a flow within a transaction receives the cancel only when it
+     * first suspends.
      */
     private void keepForNextJob() {
         Stream.concat(Stream.ofNullable(body.get()), running.stream().filter(Job::isCancelled))

@@ -42,8 +42,8 @@ record Scope(String owner, String id) {
 
     /**
      * Returns the request for the second lock, with which the calls in this scope take turns. Its name is the original
-     * lock's name plus a suffix. The access check for a restricted client ignores a suffix that begins with
-     * {@code #sinkron:}, and looks at the name before it, so that name is shortened only if it has to be.
+     * lock's name plus a suffix that begins with {@code #sinkron:}. The original name is shortened only if the result
+     * would be too long, because a restricted client's access rights are checked against the part before the suffix.
      */
     LockRequest turn(LockRequest request) {
         String name = request.lock();

@@ -49,7 +49,7 @@ final class TransactionProgress {
     private final long number = COUNT.incrementAndGet();
     private final WeakReference<TransactionExecution> status;
 
-    /** The number of the outermost transaction of this one's context, or {@link #UNKNOWN}. */
+    /** The {@link #number} of the outermost transaction in the same context, or {@link #UNKNOWN}. */
     private final long outermost;
 
     private volatile @Nullable ReactiveTransaction followed;
@@ -58,9 +58,9 @@ final class TransactionProgress {
 
     private TransactionProgress(GenericReactiveTransaction status) {
         this.status = new WeakReference<>(status);
-        // Find the outer transaction through its resource holder, which an inner transaction has either suspended, or
-        // shares for a savepoint. There is no such holder if the outer transaction belongs to another manager, or
-        // within NOT_SUPPORTED.
+        // Find the outer transaction through its resource holder. An inner transaction has either suspended that
+        // holder, or shares it if it is only a savepoint. No holder is found if the outer transaction belongs to
+        // another manager, or if this one begins within a method with the propagation NOT_SUPPORTED.
         Object suspended = status.getSuspendedResources();
         this.outermost = holders(suspended == null ? status.getTransaction() : suspended).stream()
                 .map(ALL::get)
@@ -97,10 +97,13 @@ final class TransactionProgress {
     }
 
     /**
-     * Starts to watch a transaction that is being suspended, and whose synchronization may therefore never be called.
-     * The listener then checks the transaction's locks before the commit, and ends it when Spring has ended it. This
-     * method also polls for that end, because Spring skips its listeners too if it finds the context empty. Spring may
-     * then even abandon the transaction, which is certain never to commit once its status has been garbage collected.
+     * Starts to watch a transaction that is being suspended, because its synchronization may never be called. The
+     * {@link Listener} takes over the synchronization's work: it checks the locks before the commit, and ends
+     * {@code transaction} after the commit or rollback.
+     *
+     * <p>Spring skips its listeners too if it finds the context empty, and may then never complete the transaction. So
+     * this method also polls the status object, and ends {@code transaction} once the status is completed or has been
+     * garbage collected. In both cases, no commit can follow.
      */
     synchronized void follow(ReactiveTransaction transaction) {
         if (followed == null) {
@@ -135,8 +138,9 @@ final class TransactionProgress {
     }
 
     /**
-     * Whether a transaction that began later, and may share this one's context, is rolling back. If none is, a reported
-     * failure comes from this transaction's own commit, which the listener has not been told yet.
+     * Whether a transaction that began later, and may share this one's context, is rolling back. If none is, a failure
+     * reported to the synchronization means that this transaction's own commit has failed, even though the
+     * {@link Listener} hasn't been notified yet.
      */
     private boolean isLaterOneRollingBack() {
         return Stream.of(ALL.values().toArray(new TransactionProgress[0]))
