@@ -56,8 +56,8 @@ public abstract class AbstractClientBuilder<B> {
      * builder.servers("sinkron.shop.svc:7401");      // a DNS name for all members
      * }</pre>
      *
-     * @param addresses 1 to 64 of the form {@code host:port}, separately or with commas. The text of
-     *     {@link Sinkron.Builder#members(String)} will do as well
+     * @param addresses 1 to 64 of the form {@code host:port}, separately or with commas. The form
+     *     {@code name=host:port} of {@link Sinkron.Builder#members(String)} is also accepted, and the name is ignored
      * @return this builder
      * @throws IllegalArgumentException if there is none, or one is empty
      */
@@ -111,8 +111,9 @@ public abstract class AbstractClientBuilder<B> {
     }
 
     /**
-     * Sets the transport that connects to the members. It listens at no address. The default is
-     * {@code NettyTransport.create()}, which has no TLS, and needs {@code sinkron-transport-netty}.
+     * Sets the transport that connects to the members. A client only opens connections, so the transport doesn't listen
+     * on a port. The default is {@code NettyTransport.create()}, which has no TLS, and needs
+     * {@code sinkron-transport-netty}.
      *
      * @param carrier owned and closed by the client
      * @return this builder

@@ -13,8 +13,8 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param name the name of the job and of its lock, including the namespace
  * @param isPaused whether the job is {@linkplain JobAdministration#pause paused}
- * @param isFailing true from a failed or lost run until the next success, and if no instance has continued a stopped
- *     run within a minute
+ * @param isFailing true from a failed or lost run until the next success. Also true if a shutdown stopped the last run,
+ *     and no instance has continued it within a minute
  * @param isOverdue whether a tick has not started a minute after its time, by the reader's clock, although the job's
  *     lock is free. A job with a period of less than five seconds, or with Spring's {@code fixedRate} or
  *     {@code fixedDelay}, is instead overdue two periods and a minute after its last run. Ticks during a pause or a run
@@ -24,7 +24,7 @@ import org.jspecify.annotations.NullMarked;
  * @param runRequestedMillis when a {@linkplain JobAdministration#run rerun} was requested, in cluster time; empty once
  *     it has started or the request has expired
  * @param lastRun the latest run; empty if there is none, or if it was not reported because an older release or a direct
- *     call of {@code runOnce} made it. The job is then not failing
+ *     call of {@code runOnce} made it. While this is empty, {@code isFailing} is false
  * @param lastSuccess the latest run that succeeded
  * @param lastFailure the latest run that failed or was lost
  */

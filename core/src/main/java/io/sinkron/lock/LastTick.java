@@ -15,8 +15,7 @@ import org.jspecify.annotations.NullMarked;
  * @param tick the tick
  * @param beganMillis when the tick was recorded, in cluster time: milliseconds since 1970. For {@code runOnce} that is
  *     when the job got its lock, so it is no proof of success. For a job that runs until done it is the <em>end</em> of
- *     the run, despite the name. The first run of {@link LockOperations#scheduleUntilDone} also records the millisecond
- *     before its tick, when it begins
+ *     the run, despite the name. For the starting point described above, it is when the first run began
  */
 @NullMarked
 public record LastTick(String name, long tick, long beganMillis) {}

@@ -28,8 +28,9 @@ public final class PurgeOptions {
 
     /**
      * Sets whether the purge also removes the redriven messages that still wait in the queue, whatever their targets
-     * are. Use it after a mistaken redrive. It needs feature level 5. If messages wait because some are too large for
-     * their target, raise its {@code maxBytes} instead: this option also removes the good messages behind them.
+     * are. Use it after a mistaken redrive. It needs feature level 5. If a redrive is stuck on a message that is too
+     * large for the target, raise the target's {@code maxBytes} instead, because this option would also remove the
+     * messages that wait behind the large one.
      *
      * <p>Messages that have arrived stay in their target. A batch that is being transferred during the call may still
      * arrive, although the purge counts it.

@@ -24,8 +24,8 @@ import org.jspecify.annotations.NullMarked;
  * @param cache the name of the cache whose oldest entries are wanted
  * @param onlyLoaded whether to report only entries that a loader produced, and not those that were put
  * @param limit how many entries are wanted; 0 for none
- * @param keepsDead whether dead keys are kept for their usual retention time. The horizon then only permits the store
- *     to forget the keys up to it once that time is over: see {@link MemoryStore#keepUntilHorizon}
+ * @param keepsDead whether dead keys are kept for their usual retention time. If so, the store may forget a key only
+ *     when that time is over and the horizon has reached the key's version: see {@link MemoryStore#keepUntilHorizon}
  */
 @NullMarked
 public record MemoryUpkeep(

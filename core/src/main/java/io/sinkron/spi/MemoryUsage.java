@@ -100,13 +100,13 @@ public record MemoryUsage(
     }
 
     /**
-     * A candidate for eviction. The cluster evicts it only if its value still has this version and, if only loaded
-     * entries were asked for, is a loaded value.
+     * A candidate for eviction. The cluster evicts it only if its value still has this version. If the upkeep has set
+     * {@link MemoryUpkeep#onlyLoaded}, the value must also be one that a cache's loader produced.
      *
      * @param key the key in main memory
      * @param version the version of its value
-     * @param bytes its part of {@link CacheUse#loadedBytes} if only loaded entries were asked for, else of
-     *     {@link CacheUse#bytes}
+     * @param bytes the entry's size, as counted in {@link CacheUse#loadedBytes} if {@code onlyLoaded} is set, and
+     *     otherwise as counted in {@link CacheUse#bytes}
      */
     public record Entry(Bytes key, long version, long bytes) {}
 }

@@ -237,9 +237,9 @@ public final class Multiplexer {
     }
 
     /**
-     * Handles an acknowledgement. Returns whether it counts as a sign of life from the other node, which it does only
-     * if the link was busy, since that may delay the node's answers. Other acknowledgements prove nothing, because a
-     * transport sends them even while its node hangs.
+     * Handles an acknowledgement. Returns whether it counts as a sign of life from the other node. Normally it doesn't,
+     * because a transport sends acknowledgements even while its node hangs. It does count on a busy link, where the
+     * traffic may delay the node's own answers.
      */
     public boolean acknowledged(long total, long theirNanos, long now) throws MalformedMessageException {
         boolean wasBusy = window.inFlight() >= SendWindow.MIN_BYTES;

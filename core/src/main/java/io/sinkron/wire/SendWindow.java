@@ -133,8 +133,8 @@ final class SendWindow {
 
     /**
      * Estimates how long an acknowledgement has queued behind traffic in the other direction, because that delay is no
-     * reason to shrink this end's window. The clocks may drift, so the estimate is capped at the extra delay of the
-     * whole round trip.
+     * reason to shrink this end's window. The clocks may drift, so the result is capped at the time by which this round
+     * trip exceeded {@link #roundTripNanos}.
      */
     private long waitedNanos(long backNanos, long tookNanos) {
         long waited =

@@ -96,8 +96,8 @@ final class ChangeGaps {
     }
 
     /**
-     * Handles a writer's answer to an announcement, and reports a gap if the confirmation is late and the writer has
-     * written while it was awaited.
+     * Handles a writer's answer to an announcement, and reports a gap if the answer is late and the writer has made a
+     * change since this node began to wait.
      */
     void confirmed(NodeId from, ChangesSent answer) {
         Writer writer = writer(from);

@@ -18,8 +18,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class EarlySaves {
     /**
-     * If a period has more writes that replace a stored value than this, early saves stop until a whole period has
-     * stayed within this limit.
+     * The limit per period on writes that replace a stored value. Once it is exceeded, early saves stop until a whole
+     * period has stayed within it.
      */
     static final int MAX_PER_PERIOD = 100;
 
@@ -43,8 +43,8 @@ final class EarlySaves {
     }
 
     /**
-     * Returns whether to save a write at once, which never happens below feature level 7. From that level on, it also
-     * counts the write towards the limits, if losing the write would bring the stored value back.
+     * Returns whether to save a write at once. Only a write whose loss would bring the stored value back qualifies, and
+     * each such write is counted towards the limits. Always false below feature level 7.
      */
     boolean admits(Bytes key, MemoryValue stored, MemoryValue written) {
         if (context.level < FeatureLevel.V7 || !wouldReturn(key, stored)) {

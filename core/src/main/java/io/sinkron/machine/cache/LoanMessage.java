@@ -107,8 +107,8 @@ public sealed interface LoanMessage extends Message {
      * Asks the client which change its update makes. The member holds the key's line while it waits for the answer.
      *
      * @param version the line's version, which even an absent key has. The change is applied only at this version
-     * @param knownAfter a version such that the line remembers the idempotency keys of all later writes, and this
-     *     update's key is not among them; {@link #UNRECORDED} if this update has no idempotency key
+     * @param knownAfter the line remembers the idempotency keys of all writes after this version, and none of those
+     *     writes was an earlier attempt of this update; {@link #UNRECORDED} if this update has no idempotency key
      */
     record Decide(long number, int run, long version, Optional<Present> present, long knownAfter, long clusterMillis)
             implements FromMember {

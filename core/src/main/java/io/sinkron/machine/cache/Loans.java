@@ -287,7 +287,8 @@ final class Loans {
     }
 
     /**
-     * Returns whether the current period has had fewer than {@code most} recalls, and if so counts those of this line.
+     * Returns whether the rate limit of {@code most} recalls per {@link #PERIOD_NANOS} allows recalling this line now.
+     * If so, counts one recall towards the limit for each client that has a copy of the line.
      */
     private boolean mayRecall(Lent line, int most) {
         if (periodRecalls == 0 || context.now - periodStart >= PERIOD_NANOS) {
@@ -389,8 +390,8 @@ final class Loans {
     }
 
     /**
-     * Starts waiting for the recall that was numbered last. A client without a lease can't read its copies, and isn't
-     * waited for.
+     * Starts waiting for a client to confirm the latest recall, which has the current {@link #number}. A client without
+     * a lease can't read its copies, and isn't waited for.
      */
     private void await(Borrower borrower, List<Lent> keys) {
         if (context.now - borrower.until >= 0) {

@@ -492,8 +492,8 @@ public final class MemoryTrimmer {
     }
 
     /**
-     * Handles the answer to an eviction, and frees this member's copy of the key if that is a saved tombstone that no
-     * call needs. Returns false if the call is not one of this trimmer's evictions.
+     * Handles the answer to an eviction, and frees this member's copy of the key if the copy is a tombstone that main
+     * memory already has and that no call needs. Returns false if the call is not one of this trimmer's evictions.
      */
     public boolean completed(long call, Answer answer, long now) {
         Bytes key = call > FIRST_CALL ? evicting.remove(call) : null;

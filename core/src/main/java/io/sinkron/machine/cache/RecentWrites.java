@@ -132,7 +132,8 @@ public final class RecentWrites {
     static @Nullable List<RecentWrite> with(List<RecentWrite> recent, RecentWrite write, int maxLists) {
         List<RecentWrite> longer = new ArrayList<>(recent);
         longer.removeIf(earlier -> plainKey(earlier).equals(write.key()));
-        // Check the list as well as maxLists: another member may already have written it by the rules of level 3.
+        // Even if maxLists selects the rules of level 2, another member may already have written this list by those of
+        // level 3. Use the old rules only if the list shows no sign of that.
         boolean isOld = maxLists == 0 && longer.size() <= MAX_RECENT && indexOf(longer, RecentWrites::isTrace) < 0;
         Predicate<RecentWrite> isRival = other -> isOld || (!isTrace(other) && isMark(other) == isMark(write));
         if (longer.stream().filter(isRival).count() >= MAX_RECENT) {

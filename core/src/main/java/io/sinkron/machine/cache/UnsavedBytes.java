@@ -48,7 +48,7 @@ final class UnsavedBytes {
     /** The waiting lines that may exceed the soft limit. */
     private final Set<Line> urgent = new LinkedHashSet<>();
 
-    /** The backlog of each account that has one. */
+    /** The bytes that each account contributes to {@link #backlogBytes}, which the soft limit applies to. */
     private final Map<Account, Long> accounts = new HashMap<>();
 
     private long totalBytes;

@@ -46,8 +46,9 @@ public final class ClientLimits {
     public static final int OPEN_LISTINGS = 16;
 
     /**
-     * Limits the long answers to queue receives and peeks whose arrival a client has not confirmed. Once they add up to
-     * this many bytes, the member sends {@link ClientMessage.Returned} instead of further such answers.
+     * Limits the {@linkplain #LONG_ANSWER_BYTES long answers} that a member has sent and its client has not confirmed.
+     * Once they add up to this many bytes, the member sends {@link ClientMessage.Returned} instead of further such
+     * answers.
      */
     public static final int UNCONFIRMED_BYTES = 16 << 20;
 

@@ -256,8 +256,9 @@ final class JobRecord extends ImageList.ImageElement<JobRecord> {
         } else if (missedTick > covered) {
             return missedTick;
         }
-        // No run is expected if the lock has already recorded the announced tick. If that tick is covered for another
-        // reason, the end of the covered time is used, because a live instance would soon announce a later tick.
+        // No run is expected if the lock has already recorded the announced tick. Otherwise a run is expected even if
+        // that tick is covered, for example by a pause, but not before the covered time ends. A live instance soon
+        // announces a later tick, so this detects a job that has no instance left.
         return plan.nextMillis() > Math.max(0, lock.tick()) ? Math.max(plan.nextMillis(), covered) : Long.MAX_VALUE;
     }
 

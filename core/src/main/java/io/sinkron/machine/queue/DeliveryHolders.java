@@ -31,8 +31,8 @@ final class DeliveryHolders {
     private static final int MAX_SESSIONS_OF_QUEUE = 1_024;
 
     /**
-     * The most unanswered requests. Uncertain queues may use only half of them, so that they don't delay the return of
-     * known deliveries.
+     * The most unanswered requests. Uncertain queues are asked only while fewer than half this many are unanswered,
+     * which leaves room for returning the deliveries whose holders are known.
      */
     static final int MAX_RETURNS = 512;
 

@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
-/** Tells a client where its JSON is malformed, and how. The parser's own messages name Java classes and options. */
+/**
+ * Turns a JSON parse failure into an error message that tells the client what is wrong and where. Jackson's own
+ * messages aren't passed on, because they mention Java classes and parser options that mean nothing to a client.
+ */
 @NullMarked
 final class JsonSyntax {
     /** Pairs of a pattern for the parser's message and the explanation to give instead. The first match is used. */
