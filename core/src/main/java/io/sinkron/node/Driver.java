@@ -57,7 +57,11 @@ public interface Driver extends ClientDriver {
 
     void peers(NodeEffect.Peers peers);
 
-    /** Performs a {@link NodeEffect.Outnumbered}. */
+    /**
+     * Handles a report that other nodes know a later start of this node (see {@link NodeEffect.Outnumbered}). Each
+     * start has a number, its <em>incarnation</em>, and {@code latest} is the highest one that they know. The node must
+     * restart with a higher number, or stop if it is already in use.
+     */
     void outnumbered(long latest);
 
     @Override

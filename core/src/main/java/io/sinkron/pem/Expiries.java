@@ -14,8 +14,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class Expiries {
     /**
-     * A file with more authorities than this is assumed to be a public CA bundle, which always contains some that
-     * expire soon.
+     * A file with more authorities than this is assumed to be a public CA bundle. Only the chain's own issuers in such
+     * a bundle are watched, because it always contains some authorities that expire soon.
      */
     private static final int MAX_PRIVATE_AUTHORITIES = 16;
 

@@ -18,15 +18,15 @@ final class CallBudget {
     static final int CALL_BYTES = 2_048;
 
     /**
-     * Each service (locks, queues or caches) may use 1/16 of the bytes even if the total is exhausted, so that a flood
-     * of calls to another service can't starve it.
+     * Each service (locks, queues or caches) may use 1/16 of {@link #maxBytes} even if the total is exhausted, so that
+     * a flood of calls to another service can't starve it.
      */
     private static final int RESERVED_PART = 16;
 
     /**
-     * The maximum number of open calls per service. The number is limited because the node's thread has to create
-     * exceptions for every call that times out. It is high enough that the limits inside the node normally refuse a
-     * call first.
+     * The maximum number of open calls per service. It bounds the work of the node's thread when many calls time out
+     * together, since each needs an exception. The maximum is high enough that the limits inside the node normally
+     * refuse a call first.
      */
     static final int MAX_CALLS = 170_000;
 

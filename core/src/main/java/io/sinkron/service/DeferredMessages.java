@@ -11,8 +11,8 @@ import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Prepares messages that are sent after a transaction has committed. A queue checks its limits when a message is sent,
- * which is too late to roll that transaction back.
+ * Encodes and validates messages that will be sent after a transaction has committed, so that an invalid message fails
+ * while the transaction can still roll back. The queue itself checks a message only when it is sent.
  */
 @NullMarked
 public final class DeferredMessages {

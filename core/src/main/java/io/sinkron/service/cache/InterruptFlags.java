@@ -7,9 +7,9 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Decides whether a load that ends with its thread's interrupt flag set counts as interrupted. After an interrupted
- * load, a waiting reader calls the loader itself instead of sharing the failure. Many loaders set the flag at any
- * failure, however, and all readers would then query a failing data source one after another. The flag therefore counts
- * for only two loads of a key in a row. Thread-safe.
+ * load, a waiting reader calls the loader itself instead of sharing the failure. However, many loaders set the flag
+ * after any failure. If the flag always counted, all waiting readers would query a failing data source one after
+ * another. The flag therefore counts for only two loads of a key in a row. Thread-safe.
  */
 @NullMarked
 final class InterruptFlags {

@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // the whenComplete actions handle results and failures
 final class WriteOrder {
     /**
-     * A waiting write gets its own timer only if its deadline is earlier than that of a write ahead of it by more than
-     * this. The tolerance is needed because threads with equal timeouts arrive slightly out of deadline order.
+     * How long past its own deadline a write may have to wait for the writes ahead of it. If their deadlines allow a
+     * longer wait, the write gets its own timer. The tolerance is needed because threads with equal timeouts arrive
+     * slightly out of deadline order.
      */
     private static final long TOLERANCE_NANOS = 10_000_000;
 

@@ -40,9 +40,9 @@ import org.jspecify.annotations.Nullable;
  * makes loads wait, while the writer runs. If the writer has run without a claim, the key is <em>settled</em>: a loaded
  * value or a load in progress is discarded, while a value that was put stays.
  *
- * <p>The removal and its claim are two requests, so a load can come between them. If the loaded value is then updated,
- * the result stays in the cache like any other put. Closing that gap would need a request that removes and claims in
- * one step, which a client can't send. Thread-safe.
+ * <p>The removal and its claim are two requests, so a load can come between them. If an update then modifies that
+ * outdated value, its result counts as a put, so settling doesn't discard it. Closing that gap would need a request
+ * that removes and claims in one step, which a client can't send. Thread-safe.
  */
 @NullMarked
 @SuppressWarnings("FutureReturnValueIgnored") // thenCompose takes the futures that handle returns

@@ -18,7 +18,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record AttemptCount(String name) {
-    /** The highest number of an attempt. Stored counts depend on this value. */
+    /** The highest number of an attempt. It must not change, because the stored counts are encoded with it. */
     public static final int LIMIT = 100;
 
     /**

@@ -56,7 +56,10 @@ public final class JobReporter {
 
     /** A run in progress. */
     public interface Run {
-        /** Reports the end. Call it before the lock is released, or the run would seem lost for a moment. */
+        /**
+         * Reports the end. Call it before the job's lock is released, because a run that has neither a reported end nor
+         * its lock is shown as lost.
+         */
         void end(Outcome outcome, String error);
     }
 

@@ -25,9 +25,9 @@ public final class JobRules {
     private JobRules() {}
 
     /**
-     * Returns whether a request for a tick has failed for a reason that may be temporary. The caller should then retry.
-     * The cluster may have granted the tick although the call failed. It then makes the tick available again, but the
-     * other processes may already have skipped it, so without the retry nobody would run it.
+     * Returns whether a request for a tick has failed for a possibly temporary reason, and should be retried. Without
+     * the retry, the tick might never run: the cluster may have granted it although the call failed, and the other
+     * processes may have skipped it before the cluster made it available again.
      */
     public static boolean mayPass(RuntimeException failure) {
         return (failure instanceof SinkronException refused && refused.isRetryable())

@@ -67,7 +67,7 @@ final class LatestSend {
      * The value of the line, which is the cache entry that tracks the key's last message.
      *
      * @param id the id of the last message; empty for none
-     * @param outdated the id of the message that the call that wrote this value must cancel; empty for none
+     * @param outdated the id of the superseded message, which the writer of this value must cancel; empty for none
      */
     private record Last(long ticket, String id, String outdated) {
         private static final Last NONE = new Last(NO_TICKET, "", "");
@@ -120,7 +120,8 @@ final class LatestSend {
         // A call that has ended sends nothing, so later calls needn't wait for its ticket.
         var unused = call.end().whenComplete((id, failure) -> own.complete(VersionTicket.NONE));
         // Register with the TicketOrder before requesting the ticket. Otherwise an earlier call could get a higher
-        // ticket, and the TicketOrder could forget that ticket before this call is placed above it.
+        // ticket, and leave the TicketOrder before this call registers. This call's ticket would then not be raised
+        // above it, and the older message would win.
         CompletableFuture<VersionTicket> ordered =
                 order.next(queue, message.group().orElseThrow(), own);
         return ask(new QueueRequest.DrawTicket()).thenCompose(answer -> {

@@ -62,7 +62,8 @@ final class LatestSends {
      */
     private CompletableFuture<String> answered(LatestSend send, Answer answer, boolean hasLevel) {
         // A BadRequest normally means "unsupported" only if its field names this feature. Below the required feature
-        // level, any BadRequest does, because a client whose member runs an earlier release names another field.
+        // level, every BadRequest is taken to mean that, because the refusal names another field if this node is a
+        // client of a member with an earlier release.
         if (answer instanceof Refusal.BadRequest bad
                 && (!hasLevel || bad.field().equals(NeededLevel.SEND_LATEST.feature()))) {
             if (hasLevel) {

@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class Pacer {
     /**
-     * A turn brings at most the permits that the rate earns in this time (but at least one), so that a high rate needs
-     * few lock commands. Permits also stay valid for at most this time, apart from the allowance for
-     * {@link #roundTripNanos}.
+     * The longest time span whose permits are granted together in one turn; a turn always has at least one permit.
+     * Batching keeps the number of lock commands low at a high rate. This is also the longest that permits stay valid,
+     * apart from the allowance for {@link #roundTripNanos}.
      */
     private static final long BATCH_MILLIS = 100;
 
@@ -155,7 +155,8 @@ final class Pacer {
 
     /**
      * Estimates how many permits the consumer can spend in half of their validity, from its speed since the last turn.
-     * Fast handlers with a small prefetch then don't need a turn for each receive, and slow ones waste no permits.
+     * With turns of that size, fast handlers with a small prefetch don't need a turn for each receive, and slow ones
+     * waste no permits.
      */
     private long usablePermits() {
         return Math.min(2L * spent, spent * (validNanos / 2) / Math.max(1, now() - grantedNanos));

@@ -32,8 +32,9 @@ final class Sends {
     }
 
     /**
-     * Whether the queue's limits would refuse these messages even if it were empty. A message with a deduplication id
-     * may be a duplicate that needs no room, but the refusal proves that at least one message needs room.
+     * Whether the queue's limits would refuse these messages even if it were empty. Messages with a deduplication id
+     * aren't counted, because they may be duplicates that need no room. But the refusal proves that some message needs
+     * room, so the total is at least the size of the smallest one.
      */
     private static boolean isTooLarge(List<NewMessage> messages, QueueAnswer.QueueFull full) {
         List<NewMessage> certain =
