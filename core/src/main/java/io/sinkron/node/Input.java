@@ -124,7 +124,9 @@ public sealed interface Input
      */
     record StoreReached(Setting place) implements Input {}
 
-    /** The current problems of the queue and cache stores. The member passes them on to its clients. */
+    /**
+     * The current problems that the member passes on to its clients, such as a hanging disk or an unreachable store.
+     */
     record StoreTroubles(List<Finding> troubles) implements Input {}
 
     /** The wall clock is this far ahead of the cluster's time; negative if it is behind. */

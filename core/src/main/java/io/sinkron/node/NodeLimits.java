@@ -41,7 +41,7 @@ public record NodeLimits(
     /** The most bytes in one message to the leader, unless a single command is longer: 1 MiB. */
     public static final int BATCH_BYTES = 1 << 20;
 
-    /** The defaults named above. */
+    /** The limits with the default value of each component. */
     public static final NodeLimits DEFAULT = new NodeLimits(
             65_536, 1 << 20, Duration.ofSeconds(1).toNanos(), 1_024, 8 << 20, 64L << 20, 512L << 20, Long.MAX_VALUE);
 

@@ -49,7 +49,7 @@ public sealed interface StoreRequest {
             this(operations, clusterMillis, false, level);
         }
 
-        /** Creates a request without a time and a level. */
+        /** Creates a request for which the cluster's time and feature level are unknown or not needed. */
         public Memory(List<MemoryOp> operations) {
             this(operations, 0, 0);
         }

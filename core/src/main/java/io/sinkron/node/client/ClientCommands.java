@@ -182,7 +182,10 @@ final class ClientCommands implements Route {
         return command.sequence();
     }
 
-    /** While answers to earlier commands keep arriving, this one is probably queued on a slow link and isn't resent. */
+    /**
+     * Returns true while the member is still answering commands that precede the sequence number {@code place}. That
+     * command is then probably queued on a slow link, and need not be resent.
+     */
     @Override
     public boolean isUnderWay(long place, long now) {
         return place > lastAnswered && now - answeredNanos < NodeLimits.DEFAULT.resendNanos();

@@ -192,7 +192,7 @@ final class MemberLink {
 
     /**
      * Returns why the client is not ready, which means that no member is serving it. If a member is serving it, returns
-     * the text to report should {@link #readyUntilNanos} pass without a reply.
+     * "member ... is silent", for the caller to use if {@link #readyUntilNanos} passes without a reply.
      */
     List<String> reasons() {
         if (isConnected()) {
@@ -459,8 +459,8 @@ final class MemberLink {
 
     /**
      * Starts a connection attempt to the client's preferred member, unless that is the current one or another attempt
-     * is in progress. The client moves only once the attempt has succeeded, because the address may be unreachable from
-     * here.
+     * is in progress. The client moves only once the new connection has opened, because the address may be unreachable
+     * from here.
      */
     private void spread(long now) {
         List<String> preferred = search.preferred(status);

@@ -43,8 +43,8 @@ final class MemberSearch {
     private static final int MAX_DOUBLINGS = 4;
 
     /**
-     * The interval between pings while a greeting is unanswered. TCP reports a lost connection only to an end that
-     * sends.
+     * The interval between pings while a greeting is unanswered. The pings are needed because TCP detects a lost
+     * connection only when data is sent on it.
      */
     private static final long PING_NANOS = Duration.ofMillis(250).toNanos();
 
@@ -194,9 +194,9 @@ final class MemberSearch {
     }
 
     /**
-     * Whether an address is unlikely to answer. That is so if its last attempt was silent. It is also assumed of a
-     * member's own address about which nothing is known, if the address isn't configured and the client last connected
-     * through a load balancer. Such a client often can't reach the members directly.
+     * Whether an address is unlikely to answer. That is so if its last attempt was silent. A client that last connected
+     * through a load balancer often can't reach the members directly, so it also doubts every address that is neither
+     * configured nor known to have answered.
      */
     private boolean isDoubtful(String address) {
         return wasSilent.getOrDefault(address, !isDirect && !options.servers().contains(address));

@@ -79,8 +79,8 @@ final class AdaptiveLimit {
     private double peakFlightNanos;
 
     /**
-     * The mean time from arrival to answer, in the last period that had answers. The current period counts once it has
-     * several.
+     * The mean time from arrival to answer, in the last period that had answers. The current period's mean replaces it
+     * as soon as that period has {@code MIN_BACKLOG / 2} answers.
      */
     private double latencyNanos;
 
@@ -166,8 +166,9 @@ final class AdaptiveLimit {
     int calls(long timeoutNanos, int open, boolean hasWaiting, long now) {
         double busy = PERIODS_IN_FLIGHT * peakServed;
         if (exceededNanos > 0) {
-            // Allow at most as many calls as the cluster answers within the time span 'flight'. A span below the
-            // cluster's latency would lower the rate of answers, and with it the next limit.
+            // Allow at most as many calls as the cluster answers within the time span 'flight'. The span is generous,
+            // because one below the cluster's latency would lower the rate of answers, which would in turn lower the
+            // next limit.
             double flight = (double) Math.min(timeoutNanos, HORIZON_NANOS / 3);
             double inTime = recentServed / Math.max(1, recentNanos) * flight;
             return HEADROOM + (int) Math.min(busy, inTime);
@@ -190,8 +191,8 @@ final class AdaptiveLimit {
 
     /**
      * Returns whether to refuse a waiting call that could start now, because it has too little time left. Each refusal
-     * prolongs the shedding. For an acquire, that is so once it has waited for a quarter of its timeout, because most
-     * of that time is meant for waiting for the lock, and a timeout costs an extra command to cancel it. Calls are
+     * prolongs the shedding. An acquire is refused once it has waited for a quarter of its timeout, because it needs
+     * the rest to wait for the lock, and cancelling an acquire that has timed out costs an extra command. Calls are
      * refused only while shedding, and only if their timeout is at most {@link #hopelessNanos}.
      */
     boolean sheds(long timeoutNanos, long leftNanos, long now) {

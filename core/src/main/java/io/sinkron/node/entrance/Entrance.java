@@ -87,8 +87,8 @@ public final class Entrance implements Outputs.Progress {
             new Refusal.Unavailable("the cluster has not answered this node's earlier calls", 500);
 
     /**
-     * The number of places that sends leave free for other calls. The same number again is reserved for queues that
-     * have no send in flight.
+     * The number of places that sends leave free for other calls. Another {@code SPARE_PLACES} places are reserved for
+     * queues that have no send in flight.
      */
     private static final int SPARE_PLACES = 128;
 
@@ -528,8 +528,8 @@ public final class Entrance implements Outputs.Progress {
     /**
      * Starts further small writes of a key together with the one that has just started. This is done only if many keys
      * are waiting, mostly with one write each, as in a bulk import. The key would otherwise wait for all other lanes
-     * between its writes. If many keys had several writes waiting, a few keys would use up the limit. That would waste
-     * it, because a client sends the writes of one key one at a time.
+     * between its writes. It is not done if many keys have several writes waiting: a few keys would then use up the
+     * limit of calls in flight for no gain, because a client sends the writes of one key one at a time.
      */
     private void flyFollowers(Backlog backlog, Lane lane) {
         if (backlog.subject.kind != CallKind.WRITE

@@ -65,8 +65,8 @@ public final class EarlyElections {
      * early elections.
      */
     public void closed(NodeId peer, long incarnation, ReplicatedState state, long now) {
-        // An early election breaks this voter's promise to wait for the election timeout. Only leaders of feature level
-        // 2 and above allow for that.
+        // An early election breaks this voter's promise to wait for the election timeout. It therefore needs feature
+        // level 2, below which a leader may rely on that promise.
         boolean isAllowed = options.earlyElections()
                 && state.level() >= FeatureLevel.V2
                 && Long.valueOf(incarnation).equals(allowing.get(peer));

@@ -62,8 +62,8 @@ final class SessionConfirmations {
     private static final int BATCH_CHARS = 4_096;
 
     /**
-     * Converts the size limit of a command to characters. It is generous, because a character takes up to three bytes
-     * and the command also has a header.
+     * The divisor that converts a command's size limit from bytes to characters of session ids. It is generous, because
+     * a character takes up to three bytes and the command also has a header.
      */
     private static final int COMMAND_BYTES_PER_CHAR = 8;
 

@@ -24,8 +24,8 @@ final class ClientLoad {
 
     /**
      * Once all clients together have this many calls, or {@link #BUSY_BYTES} bytes, open, each is limited to an equal
-     * share of {@link #SHARED_CALLS} or {@link #SHARED_BYTES}. Once the total has grown by that further amount, the
-     * share drops to 0.
+     * share of {@link #SHARED_CALLS} or {@link #SHARED_BYTES}. The share drops to 0 when the total reaches
+     * {@code BUSY_CALLS + SHARED_CALLS} or {@code BUSY_BYTES + SHARED_BYTES}.
      */
     private static final int BUSY_CALLS = 32_768;
 

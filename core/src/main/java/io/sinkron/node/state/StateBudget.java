@@ -20,9 +20,9 @@ import org.jspecify.annotations.NullMarked;
  * </pre>
  *
  * <p>Commands that remove data are never refused. The range between the two limits is reserved for sessions and locks,
- * so that consumers can still work off a backlog of messages that has filled the state. A disk that other programs have
- * filled also stops messages and cache values, but not sessions and locks, because they are small. This class is part
- * of the replicated state, and so must be deterministic.
+ * so that consumers can still work off a backlog of messages that has filled the state. If other programs fill a
+ * member's disk, new messages and cache values are refused too, but sessions and locks are still accepted, because they
+ * are small. This class is part of the replicated state, and so must be deterministic.
  */
 @NullMarked
 public final class StateBudget {
@@ -120,8 +120,8 @@ public final class StateBudget {
 
     /**
      * Returns the most bytes of loaded cache values (those that a cache loader has produced) that are not counted
-     * towards {@link #dataBytes}, because they can be evicted to make room. A heap can take that excess briefly, but a
-     * disk may not, so this is 0 if a disk sets the budget.
+     * towards {@link #dataBytes}, because they can be evicted to make room. The state can therefore briefly exceed its
+     * budget. A heap tolerates that but a disk may not, so this is 0 if the disk budget is below the heap budget.
      */
     long overdraftBytes() {
         return diskBytes < heapBytes ? 0 : heapBytes / OVERDRAFT_PART;

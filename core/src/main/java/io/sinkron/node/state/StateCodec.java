@@ -21,7 +21,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Decodes the commands in log entries, and encodes and decodes two parts of a snapshot: the remembered answers to
- * commands, and a move between stores that is in progress.
+ * commands, and any unfinished move of the queues or the cache to or from an external store.
  */
 @NullMarked
 public final class StateCodec {

@@ -31,7 +31,7 @@ public final class UnconfirmedSessions {
     private static final int SESSIONS_A_RECORD = 64;
 
     private final TreeMap<String, Long> leftMillis = new TreeMap<>();
-    /** Never iterated. */
+    /** Since when each silent session has been silent. Never iterated, so the hash order doesn't matter. */
     private final Map<String, Silence> silences = new HashMap<>();
 
     private long term;

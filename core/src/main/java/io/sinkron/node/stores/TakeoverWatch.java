@@ -35,8 +35,9 @@ final class TakeoverWatch {
     private boolean isSurvivor;
 
     /**
-     * The warning about lost writes. It is carried over to later views until one of them includes this node, or has
-     * most voters as its owners.
+     * A warning about lost writes that this node holds back because it was not a member of the view. It is released
+     * when a later view includes this node, or discarded if a view in which most voters are owners becomes active
+     * first.
      */
     private @Nullable Finding untold;
 

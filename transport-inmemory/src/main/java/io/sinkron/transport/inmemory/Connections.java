@@ -72,7 +72,7 @@ final class Connections {
         return self;
     }
 
-    /** Returns a finding that stops the node if the delivering thread has died. */
+    /** Returns a finding if the delivering thread has died. That finding makes the node stop. */
     List<Finding> findings() {
         return threads.findings();
     }

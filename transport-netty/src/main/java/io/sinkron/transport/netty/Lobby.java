@@ -25,9 +25,9 @@ import org.jspecify.annotations.NullMarked;
  * bytes authenticate nothing: they only select the handshake that the connection must pass.
  *
  * <p>A connection waits here until its first frame or TLS record is complete, and a client also waits for a free place.
- * A full lobby closes its oldest connection. That spares members, which send their first bytes immediately and leave.
- * The newest client gets the next free place, because under overload the oldest would time out during its handshake,
- * and so would each one after it.
+ * A full lobby closes its oldest connection. That rarely hits a member, because a member sends its first bytes
+ * immediately and so leaves the lobby quickly. The newest client gets the next free place, because under overload the
+ * oldest would time out during its handshake, and so would each one after it.
  *
  * <p>Thread-safe.
  */

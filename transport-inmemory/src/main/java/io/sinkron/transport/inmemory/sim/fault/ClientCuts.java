@@ -31,7 +31,10 @@ final class ClientCuts {
         return source.nextBoolean() ? new Cut(client, member) : new Cut(member, client);
     }
 
-    /** Cuts a client off from its member or from all, in one direction or in both. */
+    /**
+     * Returns a random partition that separates a client from its own member or from all members, in one direction or
+     * in both.
+     */
     PartitionShape isolating(NodeId client, SeededRandom source) {
         List<NodeId> others = source.nextBoolean()
                 ? List.of(memberOf(client, source))
@@ -46,8 +49,8 @@ final class ClientCuts {
     }
 
     /**
-     * Extends a partition of the members to the clients. Each client either still reaches all members, or is cut off in
-     * the same way as one randomly chosen member.
+     * Returns the given partition of the members, extended to the clients. Each client either still reaches all
+     * members, or is cut off in the same way as one randomly chosen member.
      */
     PartitionShape joining(PartitionShape shape, SeededRandom source) {
         List<Cut> cuts = new ArrayList<>(shape.cuts());

@@ -58,7 +58,7 @@ record PartitionShape(String name, List<Cut> cuts) {
         return new PartitionShape(name, cuts);
     }
 
-    /** Cuts the links so that each node reaches only its two neighbours. */
+    /** Adds to {@code cuts} every link except those between neighbours in a ring of the given nodes. */
     private static void ring(List<Cut> cuts, List<NodeId> ids) {
         for (int i = 0; i < ids.size(); i++) {
             for (int j = i + 2; j < ids.size(); j++) {

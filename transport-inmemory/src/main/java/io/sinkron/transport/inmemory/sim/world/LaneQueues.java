@@ -12,7 +12,8 @@ import org.jspecify.annotations.NullMarked;
 /**
  * The messages that wait to be sent over a rate-limited link, in one direction between two members. Each {@link Lane}
  * (a class of traffic) is modelled as a TCP connection with a bounded buffer, and the lanes that have something to send
- * share the link equally. All lanes but the control lane use a {@link RepeatFilter}. Not thread-safe.
+ * share the link equally. All lanes but the control lane use a {@link RepeatFilter} to drop retransmissions of data
+ * that is still in transit. Not thread-safe.
  */
 @NullMarked
 final class LaneQueues {
@@ -26,9 +27,9 @@ final class LaneQueues {
     private boolean isSending;
 
     /**
-     * Each lane counts its sending time, and the lane with the lowest count sends next. This is the count that the last
-     * sender had when it was chosen. An idle lane resumes from at least this value, so that it can't save up sending
-     * time.
+     * The total sending time that the most recently chosen lane had used before its turn. The lane with the lowest
+     * total sends next. An idle lane's total is raised to this value when it resumes, so that it can't monopolize the
+     * link.
      */
     private long servedNanos;
 

@@ -36,7 +36,7 @@ public final class SimulatedConnections {
     /** How long the operating system tries to deliver the packets of a closed connection. */
     private static final long LINGER_NANOS = 30_000 * MILLI;
 
-    /** The most bytes that wait in one direction. */
+    /** The most bytes that may be queued or in transit in one direction. A send beyond that closes the connection. */
     private static final int MOST_BYTES = 64 << 20;
 
     private final MessageCodec codec = new ClientWire();

@@ -56,7 +56,7 @@ public abstract class SimulatedHost {
     /** The longest delay between the end of a node's shutdown and the end of its process. */
     static final long STOP_NANOS = 2 * NANOS_PER_MILLI;
 
-    /** A process that has closed its node is replaced after this time. */
+    /** The delay before the host starts a new process, after the old one's node has stopped or been closed. */
     static final long REPLACEMENT_NANOS = 1_000 * NANOS_PER_MILLI;
 
     private static final long NO_TIMER = Long.MAX_VALUE;
