@@ -146,8 +146,8 @@ final class KeyOwner {
             throw refused(
                     id,
                     "the keys '" + prefix + ":…' in Redis belong to the cluster " + parts[0] + ", this one is "
-                            + ours + ". Give this cluster another prefix (server: --redis-prefix). Only if the other"
-                            + " one is gone for good and this one takes over its queues:"
+                            + ours + ". If both are in use, give this one another prefix (server: --redis-prefix)."
+                            + " If the other one is gone for good, as after a restore, take over its data:"
                             + " redis-cli SET " + prefix + ":cluster '" + ours + " " + FORMAT + "'");
         }
         synchronized (this) {
