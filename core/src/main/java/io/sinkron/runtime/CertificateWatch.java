@@ -26,7 +26,10 @@ final class CertificateWatch {
     private static final Duration WARNING = Duration.ofDays(30);
     private static final long LOOK_NANOS = Duration.ofSeconds(2).toNanos();
 
-    /** The polling interval while no adapter has a certificate. It is long enough for the idle thread to end. */
+    /**
+     * The polling interval while no adapter has a certificate. It is long, so that the idle polling thread can end
+     * between two polls.
+     */
     private static final long LOOK_WITHOUT_TLS_NANOS = Duration.ofMinutes(1).toNanos();
 
     private final Platform platform;

@@ -59,9 +59,12 @@ final class ClockGap {
     }
 
     /**
-     * Returns the wall-clock time at a node's start, corrected by the gap that is saved in its store. If the clock was
-     * more than 15 minutes behind, the result is capped at 15 minutes after the last log entry. But if that slow clock
-     * now shows the time of that entry or later, it is assumed to have been set right, and is returned unchanged.
+     * Returns the wall-clock time at a node's start, corrected by the gap that is saved in its store. Normally, the gap
+     * is simply subtracted.
+     *
+     * <p>A gap that would add more than 15 minutes is not fully trusted. If the wall clock has reached
+     * {@code lastStampMillis}, it has probably been set right, so the gap is ignored. Otherwise the gap is applied, but
+     * the result is capped at 15 minutes after {@code lastStampMillis}.
      *
      * @param lastStampMillis the cluster time of the last entry in the node's log
      */

@@ -180,8 +180,8 @@ final class Connections implements Connection.Listener {
             if (waiting.size() == 1) {
                 mailbox.add(this);
             } else if (bytes >= STOP_BYTES) {
-                // Suspend reading for every message, even if it is already suspended, because the transport may have
-                // carried out an earlier request to resume after the last request to suspend.
+                // Repeat the request to suspend reading with every message. The transport may carry out requests out of
+                // order, so an earlier request to resume may have undone the last one.
                 isStopped = true;
                 connection.reading(false);
             }

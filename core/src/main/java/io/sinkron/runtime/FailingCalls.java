@@ -24,8 +24,8 @@ public final class FailingCalls {
     private static final long LASTING_NANOS = Duration.ofSeconds(7).toNanos();
 
     /**
-     * The most that one failed call adds to the duration of the failures, because the caller may have chosen a long
-     * wait. It equals the default timeout of a call.
+     * The maximum duration that is counted for one failed call, so that a single call with a long timeout can't reach
+     * {@link #LASTING_NANOS}. It equals the default timeout of a call.
      */
     private static final long CALL_NANOS = Duration.ofSeconds(5).toNanos();
 
@@ -55,8 +55,8 @@ public final class FailingCalls {
 
     /** Whether a finding explains why the calls of a service are refused as unavailable or time out. */
     public static boolean isExplainedBy(Finding finding, ServiceKind service) {
-        // DISK_HANGS explains the failures of all services. It doesn't list the lock service, because sessions can be
-        // kept alive without the disk, but acquiring or releasing a lock needs a write.
+        // A hanging disk also makes lock calls fail, because acquiring or releasing a lock needs a write. DISK_HANGS
+        // doesn't list the lock service (sessions stay alive without the disk), so it is checked separately.
         return finding.stops(service)
                 || FindingCode.DISK_HANGS.matches(finding)
                 || ((FindingCode.MEMBER_UNREACHABLE.matches(finding) || FindingCode.TAKEOVER_DELAYED.matches(finding))

@@ -154,9 +154,10 @@ public final class Interrupter {
     }
 
     /**
-     * Whether the calling thread can safely run another task, because no interrupt for an earlier task is still being
-     * delivered to it. A subclass of {@link Thread} may block in {@code interrupt} before it sets the flag, which would
-     * then hit the next task. A pool whose threads the application creates must replace a thread that isn't reusable.
+     * Whether the calling thread can safely run another task. It can't while an interrupt for an earlier task is still
+     * being delivered, because that interrupt could hit the next task. The risk arises if a subclass of {@link Thread}
+     * blocks in {@code interrupt} before it sets the flag. A pool that gets its threads from the application must
+     * therefore replace a thread that isn't reusable.
      */
     public static boolean isThreadReusable() {
         CompletableFuture<Void> delivery = OVERDUE.get();

@@ -79,8 +79,9 @@ public sealed interface LogSpace {
     /** A log in the files of a data directory, on a volume with {@code spaceBytes} of space. */
     record OfDirectory(Path directory, long spaceBytes, FileLogOptions files) implements LogSpace {
         /**
-         * The bound for the random number of incarnations (start numbers) that each start skips. Skipping makes it
-         * unlikely that a directory and a copy of it start with the same incarnation, and are mistaken for one process.
+         * The limit on how many incarnations a start skips. An <em>incarnation</em> is the number that identifies one
+         * start of a node. Each start skips a random amount, so that nodes started from two copies of a directory are
+         * unlikely to get the same number and be mistaken for one process.
          */
         private static final int MOST_SKIPPED_STARTS = 16_384;
 
@@ -91,8 +92,8 @@ public sealed interface LogSpace {
         }
 
         /**
-         * {@inheritDoc} Also limits commands to the size that the log's files accept, so that a larger command is
-         * refused by the node at which it is made.
+         * {@inheritDoc} Also limits commands to the size that the log's files accept, so that a node refuses an
+         * oversized command before it reaches the log.
          */
         @Override
         public NodeLimits fit(NodeLimits limits, RaftOptions raft) {

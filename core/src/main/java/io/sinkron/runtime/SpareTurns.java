@@ -6,17 +6,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Counts the database queries that several caches run on spare threads, so that further queries can be delayed. A
- * <em>query</em> is a task such as a cache loader, which {@link Callbacks} moves to a <em>spare</em> thread when the
- * application's executor is too busy to start it. Each cache has its own {@link Share} of spare threads. But caches
- * with the same executor often use the same database, and a burst in several of them must not flood it. Thread-safe.
+ * Keeps several caches from flooding a common database with the queries that they run on spare threads. A
+ * <em>query</em> is a task such as a cache loader. {@link Callbacks} moves it to a <em>spare</em> thread when the
+ * application's executor is too busy to start it. Each cache has its own {@link Share} of spare threads.
+ *
+ * <p>While several shares compete, they get a turn to start a query only if they have fewer than {@link #places}
+ * queries in total. A share without competitors is limited only by its own size. Thread-safe.
  */
 @NullMarked
 final class SpareTurns {
     /**
-     * How long the total limit, {@link #places}, stays in force after a share was refused because of other shares'
-     * queries. Meanwhile it also applies to a share that runs all current queries, so that this share can't crowd out
-     * the refused one. A refused share calls {@link #hasTurn} again within this time, which renews the period.
+     * How long a share still counts as a competitor after the queries of other shares have denied it a turn. Otherwise
+     * a waiting share that runs no query would go unnoticed, and a busy share could crowd it out.
      */
     private static final long ASKING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -47,8 +48,8 @@ final class SpareTurns {
     }
 
     /**
-     * Returns whether a share may start another query. A share that has had no competition for {@link #ASKING_NANOS}
-     * always may, because its own size already limits it.
+     * Returns whether a share may start another query. It may if the total is below {@link #places}, or if it has no
+     * competitor.
      */
     synchronized boolean hasTurn(String share, long now) {
         int own = 0;

@@ -133,8 +133,8 @@ public final class StatusFindings {
     }
 
     /**
-     * Returns the services that use an external store. If the settings name none, the cluster is still switching to its
-     * first external store, and both queues and caches are returned.
+     * Returns the services that use an external store. Returns both queues and caches if the settings name neither,
+     * which happens while the cluster is switching to its first external store.
      */
     private static Set<ServiceKind> external(NodeStatus status) {
         boolean hasQueues = status.settings().is(Setting.EXTERNAL_QUEUES);

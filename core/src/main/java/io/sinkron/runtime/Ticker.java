@@ -11,9 +11,9 @@ import org.jspecify.annotations.NullMarked;
  * <em>tick</em>. Reads in the mode {@link io.sinkron.cache.ReadMode#TICK} check the node's lease against that time,
  * which is cheaper than reading the clock.
  *
- * <p>The thread stops ticking after a few seconds without a cache hit. It then checks once a second whether a read has
- * needed it, and reads use the clock in the meantime. Whenever it stops ticking, it tells the table, because a lease
- * would never appear to expire if the stored time stood still.
+ * <p>The thread stops ticking after a few seconds without a cache hit. It tells the table that it has stopped, because
+ * a lease would never appear to expire if the stored time stood still. Reads then use the clock, and the thread checks
+ * once a second whether it is needed again.
  */
 @NullMarked
 final class Ticker implements Runnable {
@@ -31,8 +31,10 @@ final class Ticker implements Runnable {
     }
 
     /**
-     * @param idleTicks ticking stops after between this many and twice this many ticks without a cache hit. The thread
-     *     then checks every {@code idleTicks / 2} milliseconds whether it is needed again
+     * Creates a ticker without starting it.
+     *
+     * @param idleTicks the number of ticks between two checks for cache hits; ticking stops if a check finds no new
+     *     hit. The idle thread checks every {@code idleTicks / 2} milliseconds whether it is needed again
      */
     Ticker(String name, LineTable lines, int idleTicks) {
         this.lines = lines;
