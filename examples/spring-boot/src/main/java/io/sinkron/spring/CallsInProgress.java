@@ -12,8 +12,10 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>Spring's thread pool scheduler makes a schedule's next call only after the previous one has returned. With a cron
  * or fixed-rate schedule, Spring's scheduler for virtual threads doesn't wait, so calls would pile up during a slow
- * run. This class allows about as many calls as the pool would make. With those schedules, Spring doesn't wait for a
- * reactive job either. Each call of a reactive job occupies a thread, so such a job is limited to one call at a time.
+ * run. This class allows about as many calls as the pool would make.
+ *
+ * <p>Spring never waits for a reactive job with a cron or fixed-rate schedule, whichever scheduler it uses. Each call
+ * of a reactive job occupies a thread, so such a job is limited to one call at a time.
  */
 @NullMarked
 final class CallsInProgress {

@@ -10,9 +10,9 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextClosedEvent;
 
 /**
- * Makes the singletons depend on the node when the context closes, so that Spring destroys them before it closes the
- * node. The node's own dependencies are left out. Beans use the node through annotations, which Spring doesn't see as a
- * dependency, and may do so while they are destroyed.
+ * Makes Spring destroy the application's beans before it closes the node. A bean may use the node through annotations
+ * while it is being destroyed, and Spring doesn't see that as a dependency. So when the context closes, this class
+ * registers the singletons as dependents of the node, except for those that the node itself depends on.
  */
 @NullMarked
 final class NodeClosesLast implements ApplicationListener<ContextClosedEvent> {

@@ -210,9 +210,10 @@ final class BootProvider {
     }
 
     /**
-     * Registers the provider's beans other than its Spring cache manager, such as the JCache manager. Each is created
-     * only if something asks for it. The post-processor that makes JPA wait for the cache manager is left out, because
-     * the node's own configuration may come from the database.
+     * Registers the provider's supporting beans, such as the JCache manager, but not its Spring cache manager. Each is
+     * created only if something asks for it. The post-processor that makes JPA wait for the cache manager is left out
+     * too. It could cause a dependency cycle, because Sinkron's manager needs the node, whose configuration may come
+     * from the database.
      */
     void installBesideSinkron(BeanDefinitionRegistry registry) {
         List<String> processors = List.of(definitions.getBeanNamesForType(BeanFactoryPostProcessor.class, true, false));

@@ -16,11 +16,14 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the outages of one Spring cache. After a call has failed because of an outage, this instance stops reading the
- * cache, and remembers the keys whose write or eviction has failed (the <i>missed</i> keys). If the cluster is
- * {@linkplain #isRequired required}, failed reads don't count. A background <i>recovery</i> sends a test request (the
- * <i>probe</i>) until it succeeds, and then evicts the missed keys. Only after that is the cache read again, because
- * until then it may contain outdated values. Thread-safe.
+ * Keeps one Spring cache from serving outdated values after an outage of the cluster. Thread-safe.
+ *
+ * <p>Once a call has failed because of an outage, this instance stops reading the cache. It remembers the keys whose
+ * write or eviction has failed (the <i>missed</i> keys). A background <i>recovery</i> sends a test request (the
+ * <i>probe</i>) until it succeeds, and then evicts the missed keys. Only after that is the cache read again.
+ *
+ * <p>If the cluster is {@linkplain #isRequired required}, only a failed write or eviction starts this procedure. A
+ * failed read just throws.
  */
 @NullMarked
 final class CacheOutage {

@@ -56,7 +56,8 @@ final class CachedTypes {
             return !(type.getType() instanceof Class)
                     && Stream.of(type.getGenerics()).anyMatch(CachedTypes::isUnserializable);
         }
-        // The values of an interface or an abstract class may have any class. Primitive types count as abstract.
+        // Don't report an interface or an abstract class, because the actual values may be serializable. The same test
+        // excludes primitive types, which the JDK marks as abstract.
         return !Modifier.isAbstract(raw.getModifiers())
                 && raw != Object.class
                 && raw != Void.class

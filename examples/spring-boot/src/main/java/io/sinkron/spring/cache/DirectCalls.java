@@ -35,8 +35,9 @@ final class DirectCalls {
 
     /**
      * Returns whether this thread's call of a cache is direct. An annotation that names its own cache manager or
-     * resolver reaches the cache in the same way as a direct call, and only the stack tells them apart. The search ends
-     * at a proxy, because an interceptor beyond it belongs to an outer method.
+     * resolver reaches the cache in the same way as a direct call, and only the stack tells them apart. So this method
+     * searches the stack for Spring's cache interceptor. It stops at the nearest AOP proxy, because an interceptor
+     * beyond that proxy belongs to an outer method.
      */
     static boolean isDirect() {
         return StackWalker.getInstance()

@@ -42,7 +42,9 @@ final class KeyFields implements KeyText.Parts {
         }
     };
 
-    /** Random names for the objects that their fields can't describe. A name lasts as long as its object. */
+    /**
+     * Random names that identify objects which can't be described by their fields. A name lasts as long as its object.
+     */
     private static final Map<Object, String> NAMES = Collections.synchronizedMap(new WeakHashMap<>());
 
     private final boolean isExact;
@@ -149,8 +151,8 @@ final class KeyFields implements KeyText.Parts {
     }
 
     /**
-     * Returns fields that are enough to make a copy equal to the object. Two objects that agree in these fields are
-     * equal to the same copy, and so to each other.
+     * Returns the fields that the object's {@code equals} depends on. Each field in turn is left out of a copy, and is
+     * dropped from the result if the copy still equals the object.
      */
     private static List<Field> compared(Object part) {
         List<Field> needed = ValueFields.of(part.getClass());

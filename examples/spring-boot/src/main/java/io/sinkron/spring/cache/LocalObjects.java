@@ -14,10 +14,12 @@ import org.springframework.util.ConcurrentLruCache;
  * cache is configured not to share them. Thread-safe.
  *
  * <p>Evictions by other instances must still invalidate these objects. Each object is therefore stored with a number,
- * its <i>basis</i>, and is valid only while the key's entry in the cluster has the same basis. By default, an entry's
- * basis is its version. A <i>token</i> is an entry that contains only a basis. It keeps the objects valid although the
- * version changes, as when the token replaces the placeholder of a load, or a read rewrites the token to extend its
- * idle time. A {@link StoredJson} entry can also state its basis, in its header.
+ * its <i>basis</i>, and is valid only while the key's entry in the cluster has the same basis.
+ *
+ * <p>An entry's basis is its version, unless the entry stores a basis explicitly. A {@link StoredJson} entry may store
+ * one in its header, and a <i>token</i> is an entry that stores nothing else. An explicit basis keeps the objects valid
+ * when only the version changes. That happens when a token replaces the placeholder of a load, or when a read rewrites
+ * the token to extend its idle time.
  */
 @NullMarked
 final class LocalObjects {

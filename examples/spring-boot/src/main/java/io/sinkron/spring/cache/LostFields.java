@@ -51,7 +51,7 @@ final class LostFields {
         this.copier = copier;
     }
 
-    /** Returns a field that the copy has lost, the outermost first. Never fails. */
+    /** Returns a field whose content the copy has lost, searching outer objects first. Never fails. */
     static Optional<Field> find(Object value, @Nullable Object copy, Copier copier) {
         LostFields search = new LostFields(copier);
         search.add(value, copy, false);

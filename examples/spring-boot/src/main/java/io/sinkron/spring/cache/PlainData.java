@@ -64,7 +64,9 @@ final class PlainData {
     private static final int UNFINISHED = -1;
 
     /**
-     * The number of objects within each visited object. One that is referenced twice counts twice, as it does in JSON.
+     * The size of each visited object: 1 for the object itself, plus the sizes of its parts.
+     * {@linkplain #isValue Simple values} such as strings count as 0. A part that is referenced twice counts twice,
+     * because JSON writes it twice.
      */
     private final IdentityHashMap<Object, Integer> sizes = new IdentityHashMap<>();
 
@@ -86,7 +88,7 @@ final class PlainData {
         return walk.hasCycle;
     }
 
-    /** Checks a value and its parts, and returns their number, without those for which {@link #isValue} is true. */
+    /** Checks that a value and its parts are plain data, and returns its size as defined at {@link #sizes}. */
     private int visit(@Nullable Object value, int depth) {
         if (value == null || isValue(value)) {
             return 0;

@@ -23,19 +23,21 @@ import org.springframework.cache.Cache;
 
 /**
  * Tracks what one reactive transaction has loaded, put and evicted in one cache. Spring reads the cache before the
- * result is subscribed to, when the calling transaction is not yet known. These writes therefore can't be deferred like
- * {@link PendingWrites}. They take effect immediately, and are corrected when the transaction ends:
+ * result is subscribed to, when the calling transaction is not yet known. The transaction's cache writes therefore
+ * can't be deferred, as {@link PendingWrites} does for a blocking transaction. They take effect immediately, and are
+ * corrected when the transaction ends:
  *
  * <ul>
  * <li>Evictions are repeated, because other callers may have loaded the old data again.
  * <li>A rollback also evicts the keys that were put and, unless the transaction is read-only, those that were loaded.
- * <li>After a commit, a put stays if its entry still has the value, and is evicted otherwise. It is written again if
- *     the cache must be cleared. A {@linkplain LocalObjects local value} is also written again, because other instances
- *     may have loaded old objects that its entry would keep valid.
+ * <li>After a commit, a put stays if its entry still has the value, and is evicted otherwise. A put that stays is
+ *     written again in two cases. One is that the whole cache is cleared at the transaction's end. The other is a
+ *     {@linkplain LocalObjects local value}, where the new write invalidates any old objects that other instances have
+ *     loaded meanwhile.
  * </ul>
  *
- * <p>For each kind of write, it remembers up to {@code maxEntries} keys, or 16,384 if that is more. If it would have to
- * evict keys that it couldn't remember, it clears the whole cache. Thread-safe.
+ * <p>For each kind of write, this class remembers up to {@code maxEntries} keys, or 16,384 if that is more. If it would
+ * have to evict keys that it couldn't remember, it clears the whole cache. Thread-safe.
  */
 @NullMarked
 final class ReactiveWrites implements ReactiveTransaction.Participant {

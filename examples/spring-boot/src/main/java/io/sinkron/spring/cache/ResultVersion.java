@@ -6,16 +6,16 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Implements the option {@code version} of a cache. Annotated methods read only the shared values that were written
- * with their own version. The version is not part of the key, so an eviction removes the value of any version.
+ * Implements a cache's {@code version} option, which separates the incompatible results of different application
+ * versions. An annotated method reads a JSON entry only if it was written with the same version. The version is not
+ * part of the key, so an eviction removes the entry whatever its version.
  *
- * <p>An entry stores its version in the <i>basis</i>, a 64-bit number in {@linkplain StoredJson its header}. Release
- * 0.4.0 treats an entry with a basis as one that only {@linkplain DirectCalls direct} reads may use. It therefore
- * behaves like an instance with another version: its annotated methods miss, and its direct reads hit.
+ * <p>The version is stored in the entry's <i>basis</i>, a 64-bit number in the {@linkplain StoredJson entry's header}.
+ * A basis with a version consists of the bits {@code 01}, 30 bits of the version's digest, and 32 random bits. All
+ * other basis values are negative or at most 2<sup>53</sup>, so they never begin with {@code 01}.
  *
- * <p>Such a basis has the bits {@code 01}, 30 bits of the version's digest, and 32 random bits. No other basis begins
- * that way, because it is negative or at most 2<sup>53</sup>. The random bits invalidate the
- * {@linkplain LocalObjects local objects} of the key's earlier entries.
+ * <p>The random bits make each write change the basis. That invalidates any {@linkplain LocalObjects in-process value}
+ * that an instance still keeps for the key.
  *
  * @param tag the upper half of the basis; 0 for a cache without a version
  */

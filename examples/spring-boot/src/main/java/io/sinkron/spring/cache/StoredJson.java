@@ -16,10 +16,12 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>The header has two numbers, and is left out if both are 0. The first is the digest of
  * {@linkplain CacheKey the key's fields}. The second is the {@linkplain LocalObjects basis}, which ties local objects
- * to the entry. It is set if the JSON may differ from what an annotated method would return, so that only
- * {@linkplain DirectCalls direct} reads may use the entry. Such an entry stores its fingerprint inverted, so that the
- * annotated methods of release 0.3.0 miss it, too. The entries of a cache with a {@linkplain ResultVersion version}
- * also have that form.
+ * to the entry. The basis is normally 0. It is set if the JSON may differ from what an annotated method would return,
+ * which restricts the entry to {@linkplain DirectCalls direct} reads. It is also set to store the cache's
+ * {@linkplain ResultVersion version option}.
+ *
+ * <p>An entry with a basis stores its fingerprint inverted. Instances of release 0.3.0 ignore the header, and the
+ * inverted fingerprint keeps their annotated methods from using the entry.
  *
  * @param fingerprint a hash of the value's type; empty for a null value, and for an entry of release 0.2.0
  */

@@ -13,8 +13,9 @@ import org.springframework.cache.Cache;
  * Keeps a {@link Template} for the mutable values that are hit repeatedly. All caches of a manager share one budget: 1 %
  * of the heap, and at most 16 MiB. An outdated template is never used, and stays until another needs its room.
  *
- * <p>A template costs a few decodings to make. Once the budget is nearly used up, an entry therefore needs many more
- * hits to displace another, so that a large working set doesn't keep making templates that it never uses. Thread-safe.
+ * <p>Making a template costs as much as a few decodings, so an entry gets one only after {@link #HITS} hits. Once the
+ * budget is nearly used up, the threshold rises to {@link #HITS_WHEN_FULL}. Otherwise a large working set would keep
+ * making templates that are displaced before they are used. Thread-safe.
  */
 @NullMarked
 final class Templates {

@@ -56,8 +56,8 @@ public record JobTimes(LongUnaryOperator tick, LongFunction<JobPlan> plan, Strin
         if (next == Long.MAX_VALUE) {
             return JobPlan.NONE;
         }
-        // A short period marks the job as frequent (see JobPlan). Report one only if the next tick is near, because a
-        // schedule such as "* * 9 * * *" fires every second, but only during one hour of the day.
+        // Report the interval between runs only if the next tick is near. A short interval tells the cluster to expect
+        // runs continuously, but a schedule such as "* * 9 * * *" fires every second for only one hour of the day.
         boolean isNear = next - nowMillis < JobPlan.FREQUENT_MILLIS;
         return isNear ? JobPlan.at(next, next(times, zone, next / 1_000) - next) : new JobPlan(next, 0);
     }

@@ -132,9 +132,11 @@ public final class ReactiveTransaction {
 
     /**
      * Ends the transaction. The result completes when the caches are corrected, and the locks that have no other user
-     * are released. Spring holds the database connection until then. So if a failed or unfinished write suggests an
-     * outage, the result completes after at most {@link #OUTAGE_WAIT}, and the work continues in the background. An
-     * outage that begins after the last write delays the result by one timeout of the cache.
+     * are released. Spring holds the database connection until then.
+     *
+     * <p>To free the connection during an outage, the wait is limited to {@link #OUTAGE_WAIT} if one of the
+     * transaction's cache writes has failed or is unfinished. The work then continues in the background. If all writes
+     * succeeded before the outage began, the wait lasts until a cache call times out.
      */
     synchronized CompletableFuture<Void> end(boolean hasCommitted) {
         hasEnded = true;

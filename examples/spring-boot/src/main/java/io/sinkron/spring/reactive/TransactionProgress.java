@@ -124,12 +124,12 @@ final class TransactionProgress {
     }
 
     /**
-     * Whether an outcome that was reported to a synchronization must be ignored, because it may belong to a cancelled
-     * inner transaction, while this transaction can still commit.
+     * Returns whether to ignore an outcome that Spring has reported to a synchronization. The outcome may be that of a
+     * cancelled inner transaction, and must not end this transaction while it can still commit.
      *
-     * @param transaction the transaction whose synchronization was called. It need not be the one that was passed to
-     *     {@link #follow}, because a transaction whose manager is not a bean shares the progress of the transaction
-     *     around it
+     * @param transaction the transaction whose synchronization was called. The result is false unless it is the one
+     *     passed to {@link #follow}. The two can differ, because a transaction whose manager is not a bean uses the
+     *     progress object of the enclosing transaction
      */
     boolean doubts(ReactiveTransaction transaction, int outcome) {
         return transaction.equals(followed)

@@ -84,10 +84,13 @@ final class TransactionalCall {
     }
 
     /**
-     * Marks Spring's transaction context as {@linkplain Suspensions shared} if this call has suspended a transaction,
-     * or if it runs without one and may itself be suspended. This is derived from the propagation, because Spring
-     * reports a suspension only to the {@code TransactionSynchronization} callbacks of the suspended transaction, and
-     * Sinkron may not have registered one.
+     * Marks Spring's transaction context as {@linkplain Suspensions shared} if several transactions may use it. That is
+     * the case if this call has suspended a transaction. It is also the case if the call runs without a transaction,
+     * because nested calls may then begin their own in the same context.
+     *
+     * <p>Both cases are derived from the propagation, because Spring reports a suspension only to the
+     * {@code TransactionSynchronization} callbacks of the suspended transaction, and Sinkron may not have registered
+     * one.
      */
     Mono<?> markIfShared(int propagation) {
         return Mono.deferContextual(context -> {
