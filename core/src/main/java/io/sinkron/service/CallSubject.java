@@ -91,7 +91,8 @@ public final class CallSubject {
      * Returns a message that says what failed and for which subject. Except for a full queue, it also says whether the
      * call may have taken effect.
      *
-     * @param causes the findings that will follow this text; a reason that one of them repeats is left out
+     * @param causes the findings (health problems of the node) that the caller appends to this message. If one of them
+     *     already states the refusal's reason, this message omits the reason
      */
     String describe(Refusal refusal, List<Finding> causes) {
         // A name must not be able to forge a line of the application's log.

@@ -72,7 +72,10 @@ public final class Departure {
         }
     }
 
-    /** Throws unless the node, which has stopped, is known to be removed. */
+    /**
+     * Checks that the node has left the cluster, and throws if its removal is unconfirmed. Called after the node has
+     * stopped.
+     */
     public void checkLeft() {
         if (!hasLeft()) {
             RuntimeException cause = failure;

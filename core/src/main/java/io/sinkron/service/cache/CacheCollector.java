@@ -45,8 +45,8 @@ import org.jspecify.annotations.NullMarked;
  * <ul>
  * <li>The leader searches in every new membership view, because a node may have stopped during a sweep, and at every
  *   new feature level.
- * <li>A node searches if it has too many sweeps, if one fails, and an hour after a sweep, to find the entries of an old
- *   generation that were written late.
+ * <li>A node searches if it has too many concurrent sweeps, or if a sweep fails. It also searches an hour after a
+ *   sweep, to find entries of an old generation that were written late.
  * <li>A member searches on behalf of a client, and when it loses a client that has ended a generation.
  * </ul>
  *

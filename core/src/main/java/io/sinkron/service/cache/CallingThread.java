@@ -57,8 +57,8 @@ final class CallingThread {
      * @param thrown the code's exception; null if it returned normally
      */
     boolean wasInterrupted(@Nullable Throwable thrown) {
-        // The interrupt flag doesn't count after a timeout or a failed connect, because applications often catch
-        // IOException and InterruptedException in one block, and set the flag for either.
+        // A set interrupt flag normally counts as an interrupt. It is ignored after a timeout or a failed connect,
+        // because applications often catch IOException and InterruptedException together, and set the flag for both.
         return thread.equals(Thread.currentThread())
                 && (isFromInterrupt(thrown) || (thread.isInterrupted() && !hasCause(thrown, CallingThread::isOfStore)));
     }
@@ -70,9 +70,8 @@ final class CallingThread {
     }
 
     /**
-     * Whether an exception is a failed connect or a timeout, as from the application's database. Timeouts are
-     * recognized by name, because those of sockets, HTTP and JDBC have no common type, and this module doesn't depend
-     * on all of their modules.
+     * Whether an exception reports a failed connect or a timeout, for example from the application's database. Timeouts
+     * are recognized by class name, because the timeout exceptions of sockets, HTTP and JDBC share no specific type.
      */
     private static boolean isOfStore(Throwable cause) {
         return cause instanceof ConnectException || cause.getClass().getName().endsWith("TimeoutException");

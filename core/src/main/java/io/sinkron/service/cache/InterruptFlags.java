@@ -15,7 +15,10 @@ import org.jspecify.annotations.NullMarked;
 final class InterruptFlags {
     private static final int MAX_IN_A_ROW = 2;
 
-    /** All counts are cleared at this size, because those of keys that are never loaded again would stay forever. */
+    /**
+     * The most keys whose interrupted loads are counted. At this size the map is cleared, because a key that is never
+     * loaded again would otherwise stay in it forever.
+     */
     private static final int MAX_KEYS = 1_024;
 
     private final Map<Bytes, Integer> inARow = new ConcurrentHashMap<>();

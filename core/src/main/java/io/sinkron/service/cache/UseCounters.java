@@ -39,7 +39,10 @@ final class UseCounters {
         this.maxComputeNanos = maxComputeNanos;
     }
 
-    /** Counts a compute function if it took longer than its key stays locked. Logs the 1st, 2nd, 4th, 8th, etc. */
+    /**
+     * Counts a run of a compute function as slow if it has outlasted the time limit of the lock on its key. Logs the
+     * 1st, 2nd, 4th, 8th, etc. slow run.
+     */
     void computed(long nanos) {
         if (nanos <= maxComputeNanos) {
             return;

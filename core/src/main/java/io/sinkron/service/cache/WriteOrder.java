@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // the whenComplete actions handle results and failures
 final class WriteOrder {
     /**
-     * How long past its own deadline a write may have to wait for the writes ahead of it. If their deadlines allow a
-     * longer wait, the write gets its own timer. The tolerance is needed because threads with equal timeouts arrive
-     * slightly out of deadline order.
+     * How far a queued write may overrun its deadline. A queued write normally needs no timer, because the writes ahead
+     * of it time out first. It gets a timer only if one of their deadlines is later than its own by more than this
+     * tolerance. Small differences are common, because concurrent threads arrive slightly out of deadline order.
      */
     private static final long TOLERANCE_NANOS = 10_000_000;
 
@@ -136,8 +136,8 @@ final class WriteOrder {
     private void enter(Write<?> write) {
         Operation<?> call = write.call;
         CompletableFuture<Long> read = lines.read(call);
-        // The read may reveal that another node has recreated the cache without this node's options, so check for that
-        // only after the read.
+        // The cluster must have this node's options for the cache before the write. Check that after reading the
+        // generation, because the read may reveal that another node has recreated the cache without them.
         CompletableFuture<Long> ready = read.thenCompose(
                 present -> lines.isUnconfigured() ? lines.configure(call).thenApply(done -> present) : read);
         long known = ready.isDone() && !ready.isCompletedExceptionally() ? ready.getNow(UNKNOWN) : UNKNOWN;

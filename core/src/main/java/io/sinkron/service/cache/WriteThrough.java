@@ -40,9 +40,9 @@ import org.jspecify.annotations.Nullable;
  * makes loads wait, while the writer runs. If the writer has run without a claim, the key is <em>settled</em>: a loaded
  * value or a load in progress is discarded, while a value that was put stays.
  *
- * <p>The removal and its claim are two requests, so a load can come between them. If an update then modifies that
- * outdated value, its result counts as a put, so settling doesn't discard it. Closing that gap would need a request
- * that removes and claims in one step, which a client can't send. Thread-safe.
+ * <p>One race remains, because a removal and its claim are separate requests. A load between the two can cache the
+ * store's old value. If an update then modifies that value, the result counts as a put, so settling doesn't discard it.
+ * Thread-safe.
  */
 @NullMarked
 @SuppressWarnings("FutureReturnValueIgnored") // thenCompose takes the futures that handle returns
@@ -67,8 +67,8 @@ final class WriteThrough<K, V> {
     }
 
     /**
-     * Warns, once, that an update has found its key absent, if the cache has a loader. The application then probably
-     * expects the update to start from the store's value.
+     * Warns, once, that an update has found its key absent in a cache that has a loader. Updates don't call the loader,
+     * but the application probably expects them to start from the store's value.
      */
     void foundAbsent(String operation) {
         if (parts.config().loader().isPresent() && !hasWarned.getAndSet(true)) {

@@ -26,8 +26,8 @@ public final class JobRules {
 
     /**
      * Returns whether a request for a tick has failed for a possibly temporary reason, and should be retried. Without
-     * the retry, the tick might never run: the cluster may have granted it although the call failed, and the other
-     * processes may have skipped it before the cluster made it available again.
+     * the retry, the tick might never run: the cluster may have granted it to this process although the call failed,
+     * which makes the other processes skip it.
      */
     public static boolean mayPass(RuntimeException failure) {
         return (failure instanceof SinkronException refused && refused.isRetryable())

@@ -49,8 +49,9 @@ final class Claims {
     }
 
     /**
-     * Counts a request as open until {@link #remove}. A request with a minimum hold time, or for the run of a job, must
-     * not be re-entrant. If its owner already has a claim on the lock, it therefore gets a new owner.
+     * Counts a request as open until {@link #remove}, and decides its owner. A request normally keeps its owner, and so
+     * can re-enter that owner's locks. Requests with a minimum hold time or for the run of a job must not re-enter, so
+     * they get a new owner if theirs already has a claim on the lock.
      *
      * @return the request with its final owner
      */

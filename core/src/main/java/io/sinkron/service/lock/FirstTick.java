@@ -38,8 +38,9 @@ final class FirstTick {
     }
 
     /**
-     * Records the earlier tick if the job has none. Waits for at most {@link #PATIENCE}, and then continues in the
-     * background while the lock is held. That is safe, because a late command never replaces a later tick.
+     * Records {@code tick - 1} as the job's last tick, if the cluster has no tick of the job yet. Waits for at most
+     * {@link #PATIENCE}, and then keeps trying in the background while the lock is held. A delayed command does no
+     * harm, because the cluster never replaces a tick with a lower one.
      */
     void recordIfFirst() {
         // Reading the member's local state is enough, because the member has already applied this lock's grant. A read

@@ -22,9 +22,10 @@ import org.jspecify.annotations.NullMarked;
  * Reports scheduled jobs that are refused because a <em>later</em> tick has already run. A <em>tick</em> is the number
  * that identifies a run, usually its scheduled time. Thread-safe.
  *
- * <p>A single refusal suggests a late timer, and is only reported as a finding. If the caller's ticks keep growing but
- * stay far below a last tick that doesn't change, then a process with a wrong clock has used a tick in the future, and
- * the job runs nowhere. In that case the caller gets an exception.
+ * <p>A single refusal suggests a late timer, and is only reported as a finding. A job is <em>stuck</em> if the
+ * requested ticks keep growing but stay far below its <em>last tick</em>, the highest that has run. This happens when a
+ * process with a wrong clock has run a tick in the future. No process can run a stuck job, so the caller gets an
+ * exception.
  */
 @NullMarked
 final class SkippedJobs {
@@ -68,9 +69,7 @@ final class SkippedJobs {
         this.calls = calls;
     }
 
-    /**
-     * Forgets a job's refusals and resolves its finding, because its latest request wasn't refused for a later tick.
-     */
+    /** Forgets a job's refusals and resolves its finding. Called when a later tick no longer blocks the job. */
     void goesOn(String job) {
         if (remove(job)) {
             calls.port().resolved(FindingCode.RUN_ONCE_REFUSED, job);

@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>A holder that doesn't release the lock is probably dead, and its session may take long to expire. Its lock is
  *       released, but its minimum hold time stays in force.
- *   <li>A turn that is longer than those of all waiters comes from a slower rate that has no consumer any more. The
- *       first waiter ends it after waiting for the length of its own longest turn. For this comparison, each
- *       waiter's owner name encodes its longest turn.
+ *   <li>A long turn may be left over from a slower rate that no consumer uses any more. To detect this, each waiter
+ *       encodes in its owner name the longest turn that its rate needs. If the rest of the current turn exceeds all of
+ *       these lengths, the first waiter waits for the length of its own longest turn, and then ends the current one.
  * </ul>
  *
  * <p>Thread-safe.
@@ -165,8 +165,8 @@ public final class Turn {
     }
 
     /**
-     * Returns a waiter's longest turn, as encoded in its owner name. Consumers of release 0.3.0 don't encode it, so
-     * their turns are assumed to have any length.
+     * Returns a waiter's longest turn, as encoded in its owner name. Returns {@link Long#MAX_VALUE} for a consumer of
+     * release 0.3.0, which doesn't encode the length, so that no turn is ended early while that consumer waits.
      */
     private static long longestMillis(Waiter waiter) {
         Matcher name = OWNER.matcher(waiter.owner().name());

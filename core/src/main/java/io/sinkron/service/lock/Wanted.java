@@ -149,8 +149,8 @@ record Wanted(
     }
 
     /**
-     * Returns the request with its wait reduced to what remains of it. That is the operation's remaining time, minus
-     * the timeout of a call, which {@link #begin} added to the wait.
+     * Returns the request with its {@code maxWait} reduced by the time that the operation has already taken. The
+     * operation's deadline allows for the wait plus the default call timeout, so that timeout is subtracted here.
      */
     Wanted rest(Operation<Grant> operation) {
         Duration left = Duration.ofNanos(operation.leftNanos()).minus(CallOptions.DEFAULT.timeout());

@@ -32,8 +32,8 @@ final class CloseCall {
 
     /**
      * The threads that this call doesn't wait for: its own, and those of the handlers that it skips to break a cycle. A
-     * handler stays in the set after its own close call has returned. Otherwise the call that wakes last would wait for
-     * the rest of the other handlers' work.
+     * skipped handler stays in the set after its own close call has returned, so that this call doesn't start to wait
+     * for it again.
      */
     private volatile Set<Thread> skipped = Set.of(Thread.currentThread());
 

@@ -85,8 +85,8 @@ final class HeldMessage<T> {
     }
 
     /**
-     * Whether the message may have crashed a consumer. Some stores don't mark suspects, so two lost deliveries also
-     * count.
+     * Whether the message may have crashed a consumer. The queue's store normally marks such a message. Some stores
+     * don't, so a message with two or more lost deliveries is a suspect too.
      */
     boolean isSuspect() {
         return delivery.isSuspect() || lostDeliveries() >= 2;

@@ -57,13 +57,13 @@ final class LatestSends {
     /**
      * Handles the answer to the single write, and falls back to the emulation if the operation is unsupported.
      *
-     * @param hasLevel whether the cluster had the required feature level before the call; if so, a refusal means that
-     *     the store lacks it
+     * @param hasLevel whether the cluster had the required feature level before the call. If it did, an "unsupported"
+     *     answer must come from the queue's store
      */
     private CompletableFuture<String> answered(LatestSend send, Answer answer, boolean hasLevel) {
-        // A BadRequest normally means "unsupported" only if its field names this feature. Below the required feature
-        // level, every BadRequest is taken to mean that, because the refusal names another field if this node is a
-        // client of a member with an earlier release.
+        // Fall back if a BadRequest names this feature as its field. If the cluster's feature level is too low, fall
+        // back after any BadRequest, because a member of an earlier release names a different field when it refuses a
+        // client's request.
         if (answer instanceof Refusal.BadRequest bad
                 && (!hasLevel || bad.field().equals(NeededLevel.SEND_LATEST.feature()))) {
             if (hasLevel) {

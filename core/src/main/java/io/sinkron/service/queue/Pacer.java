@@ -40,8 +40,8 @@ final class Pacer {
     private final Rate rate;
 
     /**
-     * The maximum number of permits per turn. The permits of two turns may be used together, so this is at most half of
-     * the rate's messages per period, but at least 1.
+     * The maximum number of permits per turn; at least 1. It is capped at half of the messages that the rate allows per
+     * period, because the permits of two consecutive turns may be spent at the same time.
      */
     private final int batch;
 
@@ -62,9 +62,9 @@ final class Pacer {
     private int spent;
 
     /**
-     * How long the receive that followed the last turn took; 0 if it found no message. Messages may arrive up to twice
-     * this time after their permits have expired, because a consumer on a slow link would otherwise never get one in
-     * time.
+     * How long the receive that followed the last turn took; 0 if it found no message. A permit still covers a message
+     * that arrives up to twice this long after the permit has expired. Without that allowance, a consumer on a slow
+     * link would never get a message in time.
      */
     private long roundTripNanos;
 
@@ -154,9 +154,9 @@ final class Pacer {
     }
 
     /**
-     * Estimates how many permits the consumer can spend in half of their validity, from its speed since the last turn.
-     * With turns of that size, fast handlers with a small prefetch don't need a turn for each receive, and slow ones
-     * waste no permits.
+     * Estimates how many permits to request with the next turn: as many as the consumer, at its recent speed, spends in
+     * half of a permit's lifetime. The result is at most twice the number spent since the last turn. This lets fast
+     * handlers use one turn for several receives, while slow handlers waste no permits.
      */
     private long usablePermits() {
         return Math.min(2L * spent, spent * (validNanos / 2) / Math.max(1, now() - grantedNanos));
@@ -187,8 +187,9 @@ final class Pacer {
     }
 
     /**
-     * Queues a placeholder turn at the lock, which shows that this rate is still in use while all handlers are busy.
-     * Otherwise a consumer with a higher rate would end the current turn early.
+     * Keeps other consumers from ending the current turn early. A consumer with a higher rate ends a long turn if no
+     * waiter at the lock needs turns of that length. This consumer requests no turn while its handlers are busy, so it
+     * queues a placeholder as such a waiter.
      */
     private void keepPlace(KeptSession session) {
         Turn place = new Turn(calls, session, lock, Duration.ofMillis(1), lengthFor(batch));

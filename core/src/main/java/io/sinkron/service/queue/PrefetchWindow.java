@@ -3,9 +3,10 @@ package io.sinkron.service.queue;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Computes how many messages a subscription may prefetch: at most as many as its handlers start within half of
- * {@link HeldMessage#HOLD_NANOS}, at their recent speed. The other half is a margin for changes in speed. Not
- * thread-safe.
+ * Computes a subscription's <em>window</em>, the number of messages that it may prefetch. A prefetched message goes
+ * back to the queue if it waits for a handler longer than {@link HeldMessage#HOLD_NANOS}. The window therefore holds at
+ * most as many messages as the handlers start in half of that time, at their recent speed. The other half is a margin
+ * for changes in speed. Not thread-safe.
  */
 @NullMarked
 final class PrefetchWindow {
@@ -38,7 +39,10 @@ final class PrefetchWindow {
         this.prefetch = prefetch;
     }
 
-    /** Records a received message's size. A size above the average replaces it, because the next may be as large. */
+    /**
+     * Adds a received message's size to the moving average. After a larger message, the average jumps to that size,
+     * because the next message may be just as large.
+     */
     void received(int bytes) {
         messageBytes = Math.max(bytes, average(messageBytes, bytes));
     }
@@ -64,9 +68,9 @@ final class PrefetchWindow {
     }
 
     /**
-     * Whether the next receive should be postponed until the {@code waiting} prefetched messages have been started. A
-     * receive that is sent now fetches half a window per round trip, while a postponed one fetches a whole window.
-     * Postponing gives more throughput if the waiting messages take less than half a round trip.
+     * Whether to postpone the next receive until handlers have taken the {@code waiting} prefetched messages. A
+     * subscription normally refills its window as soon as it is half empty. If handling the remaining messages takes at
+     * most half a round trip, it is faster to let the window drain, and then refill all of it with one receive.
      */
     boolean isTooEarly(int waiting, long roundTripNanos) {
         return handlerNanos != 0 && waiting * handlerNanos <= roundTripNanos / 2;

@@ -32,9 +32,9 @@ final class Sends {
     }
 
     /**
-     * Whether the queue's limits would refuse these messages even if it were empty. Messages with a deduplication id
-     * aren't counted, because they may be duplicates that need no room. But the refusal proves that some message needs
-     * room, so the total is at least the size of the smallest one.
+     * Whether these messages would exceed the queue's limits even if the queue were empty. Messages with a
+     * deduplication id aren't counted, because they may be duplicates that need no room. If all messages have such an
+     * id, the smallest one is counted: the queue has refused the batch as full, so at least one is not a duplicate.
      */
     private static boolean isTooLarge(List<NewMessage> messages, QueueAnswer.QueueFull full) {
         List<NewMessage> certain =

@@ -34,7 +34,8 @@ final class TicketOrder {
     }
 
     /**
-     * Returns {@code own}, or a ticket just above {@code earlier} if the two arrived out of order. Only
+     * Returns a call's ticket, adjusted so that it isn't below the previous call's ticket, {@code earlier}. The result
+     * is normally {@code own}. If {@code earlier} is higher, the result is a ticket just above {@code earlier}. Only
      * {@link VersionTicket#step}, the least significant part of a ticket, is raised, so the result stays below all
      * tickets that the owner issues later.
      */
