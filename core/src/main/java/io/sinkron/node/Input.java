@@ -50,8 +50,9 @@ public sealed interface Input
     record Shutdown(long call, long patienceNanos) implements Input {}
 
     /**
-     * At a member, turns on or off the {@link NodeEffect.Publish} for each change of a lock. At a client, starts or
-     * ends the subscription to all events that its member forwards.
+     * Turns events on or off. At a member, it sets whether each change of a lock is published with a
+     * {@link NodeEffect.Publish}. At a client, it starts or ends the subscription to all events that its member
+     * forwards.
      */
     record PublishLocks(boolean isWanted) implements Input {}
 
@@ -119,8 +120,8 @@ public sealed interface Input
     record Stored(NodeEffect.CallStore call, Answer answer) implements Input {}
 
     /**
-     * The external store for the queues or the caches, as named by {@code place}, has answered and belongs to this
-     * cluster.
+     * An external store has answered, and belongs to this cluster. {@code place} says whether it is the store for the
+     * queues or for the caches.
      */
     record StoreReached(Setting place) implements Input {}
 

@@ -59,8 +59,8 @@ final class ClientCommands implements Route {
     private static final long STEP_MILLIS = 10_000;
 
     /**
-     * How far ahead a call's deadline is taken into account for an expiry. A client that waits longer for a lock sends
-     * a command with a later expiry when half of this time is left.
+     * The limit on how far ahead an expiry is set, not counting the safety margins. A client that waits longer than
+     * this for a lock renews the expiry when half of this time is left ({@link #renew}).
      */
     private static final long HORIZON_NANOS = Duration.ofMinutes(20).toNanos();
 
@@ -289,8 +289,9 @@ final class ClientCommands implements Route {
     }
 
     /**
-     * Sends a command that has no effect except for its later expiry, if the latest expiry is near and an acquire may
-     * wait beyond it. The replicated state would otherwise forget the client and end its waits.
+     * Keeps the replicated state from forgetting this client, and ending its waits, during a long wait for a lock. When
+     * the latest expiry is near and an acquire may outlast it, sends a {@code PassTime} command that carries a later
+     * expiry.
      */
     private void renew(long now) {
         boolean isSoon = lastUntilMillis - link.clusterMillis(now) < HORIZON_NANOS / 2 / 1_000_000;

@@ -191,8 +191,8 @@ final class MemberLink {
     }
 
     /**
-     * Returns why the client is not ready, which means that no member is serving it. If a member is serving it, returns
-     * "member ... is silent", for the caller to use if {@link #readyUntilNanos} passes without a reply.
+     * Returns why no member is serving this client. The result is meaningful only once {@link #readyUntilNanos} has
+     * passed: a member whose last status says that it is serving is always described as silent.
      */
     List<String> reasons() {
         if (isConnected()) {

@@ -88,8 +88,8 @@ final class MemberSearch {
     private boolean isDirect = true;
 
     /**
-     * When an attempt at a configured address first reached another cluster; empty if none has. It is reset when an
-     * open attempt fails for another reason, because that attempt may have reached the right cluster.
+     * When an attempt at a configured address first reached another cluster; empty if none has. The time is cleared
+     * when an attempt connects but then fails for some other reason, because it may have reached the right cluster.
      */
     private OptionalLong foreignSinceNanos = OptionalLong.empty();
 
@@ -194,9 +194,9 @@ final class MemberSearch {
     }
 
     /**
-     * Whether an address is unlikely to answer. That is so if its last attempt was silent. A client that last connected
-     * through a load balancer often can't reach the members directly, so it also doubts every address that is neither
-     * configured nor known to have answered.
+     * Whether an address is unlikely to answer. If the address has an entry in {@link #wasSilent}, that entry decides.
+     * Otherwise it is doubtful only if it isn't configured and the client last connected through a load balancer,
+     * because such a client often can't reach the members directly.
      */
     private boolean isDoubtful(String address) {
         return wasSilent.getOrDefault(address, !isDirect && !options.servers().contains(address));
@@ -241,9 +241,9 @@ final class MemberSearch {
     }
 
     /**
-     * Sends a {@code Hello} on every open attempt. The client must already have left its previous member. The new
-     * member is only sure to catch up with what was committed before the greeting. If the client read from its previous
-     * member after that, it could later see older state at the new one.
+     * Sends a {@code Hello} on every open attempt. The client must have left its previous member first, so that its
+     * reads never go back in time. The new member is only sure to catch up with what was committed before the greeting,
+     * while the previous member could still show the client later commits.
      */
     void greet(long now) {
         attempts.replaceAll((connection, attempt) -> {

@@ -70,8 +70,8 @@ final class LeaderChores {
     }
 
     /**
-     * Proposes a command that is due. The exception is the activation of a view during a move of data to or from an
-     * external store: that starts the {@link StoreMover} instead, and the view becomes active when the move has ended.
+     * Proposes a command that is due. While data is being moved to or from an external store, a command that activates
+     * a view is not proposed. The {@link StoreMover} runs instead, and the view becomes active when the move has ended.
      */
     private void perform(CommandBody command, long now) {
         Optional<StoreMove> move = applier.state().move();

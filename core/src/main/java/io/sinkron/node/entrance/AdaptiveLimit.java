@@ -41,8 +41,8 @@ final class AdaptiveLimit {
     private static final int HEADROOM = 4;
 
     /**
-     * The number of calls in flight that keeps the cluster busy, as a multiple of the most answers per period. Several
-     * batches of calls must be in flight, so that the stages of a commit can work on different batches at once.
+     * How many periods' worth of calls, at the peak number of answers per period, must be in flight to keep the cluster
+     * busy. It is more than one, so that the stages of a commit can work on different batches at once.
      */
     private static final int PERIODS_IN_FLIGHT = 3;
 
@@ -62,8 +62,9 @@ final class AdaptiveLimit {
     private final long createdNanos;
 
     /**
-     * How much time a call needs to have left, in multiples of the peak time in flight: one for itself, one as a
-     * reserve, and for a cache read two more for the load or write that may follow.
+     * The time that a waiting call needs to have left to avoid being shed, in multiples of {@link #peakFlightNanos}. It
+     * is normally 2: one for the call and one as a reserve. For a cache read it is 4, because a load or a write may
+     * follow.
      */
     private final int flights;
 
@@ -117,9 +118,9 @@ final class AdaptiveLimit {
     }
 
     /**
-     * Counts a call that has timed out, and starts shedding if the backlog is the cause. That is assumed if the
-     * answered calls are slow too; if they are fast, a part of the cluster is down, and shedding wouldn't help. A long
-     * time without any answer also starts shedding, because every answer may be arriving just too late.
+     * Counts a call that has timed out, and starts shedding if a backlog is the likely cause. The backlog is blamed if
+     * the answered calls are slow too, or if no call has been answered in time for a long while. Timeouts among fast
+     * answers suggest instead that a part of the cluster is down, and shedding wouldn't help with that.
      *
      * @param isCrowded whether so many calls are waiting that they should be shed whatever the cause
      */
@@ -166,9 +167,9 @@ final class AdaptiveLimit {
     int calls(long timeoutNanos, int open, boolean hasWaiting, long now) {
         double busy = PERIODS_IN_FLIGHT * peakServed;
         if (exceededNanos > 0) {
-            // Allow at most as many calls as the cluster answers within the time span 'flight'. The span is generous,
-            // because one below the cluster's latency would lower the rate of answers, which would in turn lower the
-            // next limit.
+            // Allow only as many calls as the cluster can answer in 'flight' nanoseconds. That time is generous on
+            // purpose. If it were shorter than the cluster's latency, the limit and the rate of answers would keep
+            // lowering each other.
             double flight = (double) Math.min(timeoutNanos, HORIZON_NANOS / 3);
             double inTime = recentServed / Math.max(1, recentNanos) * flight;
             return HEADROOM + (int) Math.min(busy, inTime);
@@ -178,9 +179,9 @@ final class AdaptiveLimit {
         // Acquires stay limited as long as any are waiting. Nothing else throttles them on their way to the log, so the
         // rest of a backlog must not start all at once.
         if (isLate && (isBacklog || (hasWaiting && isOfAcquires))) {
-            // On a saturated link, batches grow with the limit until three of them take longer than the timeout. So
-            // allow only as many batches as fit into the timeout. A tighter bound would starve a slow disk, whose
-            // batches take equally long at any size.
+            // Allow only as many periods' worth of calls as fit into the timeout. On a saturated link, a higher limit
+            // makes batches and periods longer, so 'busy' calls could take longer than the timeout. The bound is no
+            // tighter than this because a slow disk needs large batches: its writes take equally long at any size.
             double periodsInTime = (double) Math.max(timeoutNanos, HORIZON_NANOS) / (double) lastPeriodNanos;
             return HEADROOM + (int) Math.min(busy, Math.max(1, periodsInTime) * peakServed);
         }
@@ -190,10 +191,11 @@ final class AdaptiveLimit {
     }
 
     /**
-     * Returns whether to refuse a waiting call that could start now, because it has too little time left. Each refusal
-     * prolongs the shedding. An acquire is refused once it has waited for a quarter of its timeout, because it needs
-     * the rest to wait for the lock, and cancelling an acquire that has timed out costs an extra command. Calls are
-     * refused only while shedding, and only if their timeout is at most {@link #hopelessNanos}.
+     * Returns whether a waiting call has too little time left, and should be refused instead of started. Calls are
+     * refused only while shedding, and only if their timeout is at most {@link #hopelessNanos}. Each refusal prolongs
+     * the shedding.
+     *
+     * <p>An acquire must have three quarters of its timeout left, because it may still have to wait for the lock.
      */
     boolean sheds(long timeoutNanos, long leftNanos, long now) {
         double needed = isOfAcquires

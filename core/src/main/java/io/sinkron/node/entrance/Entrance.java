@@ -93,8 +93,8 @@ public final class Entrance implements Outputs.Progress {
     private static final int SPARE_PLACES = 128;
 
     /**
-     * A queue may start another send while its sends in flight are fewer than this many times the free places, not
-     * counting the reserves of {@link #SPARE_PLACES}.
+     * Limits one queue's share of the places. A queue may have up to this many sends in flight for each place that is
+     * still free. The places that {@link #SPARE_PLACES} reserves don't count as free.
      */
     private static final int SHARE_OF_FREE = 15;
 
@@ -110,8 +110,8 @@ public final class Entrance implements Outputs.Progress {
     private final Set<Backlog> due = new LinkedHashSet<>();
 
     /**
-     * The queues that are waiting for a free place, in order of arrival. They need this list because they have no send
-     * in flight, whose answer would add them to {@link #due}.
+     * The queues that have no send in flight and are waiting for a free place, in order of arrival. A queue normally
+     * rejoins {@link #due} when one of its sends is answered, which can't happen to these.
      */
     private final Set<Backlog> unplaced = new LinkedHashSet<>();
 
@@ -465,13 +465,13 @@ public final class Entrance implements Outputs.Progress {
         if (isServed) {
             backlog.limit.served(entry.arrivedNanos, entry.begunNanos, now);
         }
-        // If a read misses and its caller then times out while the value is loaded, no call fails here. So in a backlog
-        // that has had loads, an answered read counts as timed out if less time is left than it spent in flight.
+        // After a cache miss, the caller may time out while it loads the value, which this class doesn't see. So in a
+        // backlog that has had loads, a read that is answered close to its deadline also counts as timed out.
         boolean isTimeout = isServed
                 ? backlog.hasLoads && left < now - entry.begunNanos
                 : left <= Math.min(DEADLINE_MARGIN_NANOS, entry.timeoutNanos() / 4);
-        // Timeouts while the node isn't serving normally say nothing about overload. They do count if very many calls
-        // are waiting, because those may be the reason why the node has lost its lease.
+        // Ignore timeouts while the node isn't serving, because they don't indicate overload. The exception is a very
+        // large backlog, which may itself be the reason why the node has lost its lease.
         boolean isCrowded = backlog.waiting >= CROWD;
         if (isTimeout && (isServing || isCrowded)) {
             backlog.limit.timedOut(entry.timeoutNanos(), entry.begunNanos, backlog.open, isCrowded, now);
@@ -526,10 +526,9 @@ public final class Entrance implements Outputs.Progress {
     }
 
     /**
-     * Starts further small writes of a key together with the one that has just started. This is done only if many keys
-     * are waiting, mostly with one write each, as in a bulk import. The key would otherwise wait for all other lanes
-     * between its writes. It is not done if many keys have several writes waiting: a few keys would then use up the
-     * limit of calls in flight for no gain, because a client sends the writes of one key one at a time.
+     * Starts further small writes of the key whose write has just started, so that the key doesn't wait for all other
+     * lanes between its writes. This is done only if many keys are waiting, mostly with one write each, as in a bulk
+     * import. If most keys had several writes waiting, a few keys would use up the limit of calls in flight.
      */
     private void flyFollowers(Backlog backlog, Lane lane) {
         if (backlog.subject.kind != CallKind.WRITE

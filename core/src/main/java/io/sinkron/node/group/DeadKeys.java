@@ -78,8 +78,8 @@ public final class DeadKeys {
     }
 
     /**
-     * Returns when to purge the values that were left behind by a move to an external store. They need no waiting
-     * period, because no node reads them.
+     * Returns when to purge the values that were left behind by a move to an external store. No node reads them, so a
+     * new leader need not wait for {@link #REST_MILLIS} first.
      */
     private long unusedDeadline(int size, long now, long far) {
         if (size == 0) {

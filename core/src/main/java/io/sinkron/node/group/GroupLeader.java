@@ -150,7 +150,10 @@ final class GroupLeader {
         return change.voters().isEmpty() && change.learners().isEmpty();
     }
 
-    /** Whether the change in progress waits for no new voter, so that it ends within a few round trips. */
+    /**
+     * Whether the change in progress adds no voter. Such a change doesn't wait for a node to catch up, so it ends
+     * within a few round trips.
+     */
     private static boolean isOnlyShrinking(Configuration group) {
         List<Server> before = group.isJoint() ? group.outgoing() : group.voters();
         return before.containsAll(wantedVoters(group));

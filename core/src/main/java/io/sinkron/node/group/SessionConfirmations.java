@@ -84,9 +84,8 @@ final class SessionConfirmations {
     private final Map<String, Held> held = new LinkedHashMap<>();
 
     /**
-     * For each session that was silent or marked when this leader started, the time at which it is due to be marked.
-     * The first one that reaches its time without a keepalive makes the leader propose {@link AgeSessions}, and the
-     * queue is then cleared.
+     * The sessions that were silent or marked when this leader started, each with a deadline for its first keepalive.
+     * As soon as one session misses its deadline, the leader proposes {@link AgeSessions} and clears this queue.
      */
     private final PriorityQueue<Suspect> suspects = new PriorityQueue<>();
 
@@ -231,9 +230,9 @@ final class SessionConfirmations {
     }
 
     /**
-     * Whether the answer to a keepalive must wait for the log, because the session is marked or may be. A proposed
-     * {@link AgeSessions} has no effect until it is committed. It therefore delays answers only while this leader has
-     * not applied all committed entries, because a follower may then have applied the command already.
+     * Whether the answer to a keepalive must wait for the log, because the session is marked or may be. A session may
+     * be marked without this leader's knowledge if a proposed {@link AgeSessions} is already committed but not yet
+     * applied here. That is possible only while this leader has committed entries left to apply.
      */
     private boolean mustWait(String session) {
         // planted: session-01
@@ -301,10 +300,10 @@ final class SessionConfirmations {
     }
 
     /**
-     * Creates the command that marks the sessions. Its {@code overlapMillis} is added to the time to live of each newly
-     * marked session, because a replaced leader that hasn't applied the marks may go on answering keepalives until it
-     * notices that it has lost its majority. The overlap lasts until no earlier leader can answer any more. It is at
-     * least an election timeout, because this leader may itself be replaced before it has applied the command.
+     * Creates the command that marks the sessions. Each newly marked session gets extra time, {@code overlapMillis},
+     * because a replaced leader may go on answering keepalives without knowing of the marks. The extra time lasts until
+     * no earlier leader can answer any more. It is at least an election timeout, in case this leader is itself replaced
+     * before it has applied the command.
      */
     private AgeSessions aging(ReplicatedState state, long now) {
         long passedMillis = agedTerm == 0 ? 0 : Math.max(0, now - agedNanos) / NANOS_PER_MILLI;
@@ -314,10 +313,9 @@ final class SessionConfirmations {
     }
 
     /**
-     * Whether a session is exempted from marking. A session from which this leader has received a keepalive is
-     * exempted. Any other is exempted unless it is already marked, has been silent since an earlier term, or has been
-     * silent in this term for half of its time to live. A dead session that is exempted here is therefore marked by the
-     * next leader at the latest.
+     * Whether a session seems alive, and is therefore exempted from marking. It does if this leader has received a
+     * keepalive from it. An unmarked session also does if it isn't silent, or if its silence began in this term and has
+     * lasted less than half of its time to live.
      */
     private boolean isExempt(TimedSession timed, long now) {
         String session = timed.session();

@@ -21,8 +21,8 @@ final class ReplicationLag {
 
     /**
      * How long a member whose disk is still slow must keep up with the leader before it stops counting as lagging. The
-     * time is long, because installing a snapshot removes the lag only for a moment. It doesn't apply until
-     * {@link #hasCaughtUp} is true.
+     * time is long, because installing a snapshot removes the lag only for a moment. A member that is catching up after
+     * an absence (see {@link #hasCaughtUp}) is spared this wait.
      */
     private static final long KEEP_UP_NANOS = Duration.ofSeconds(30).toNanos();
 

@@ -23,9 +23,9 @@ final class ClientLoad {
     private static final long CLIENT_BYTES = 2L * ClientLimits.OPEN_BYTES;
 
     /**
-     * Once all clients together have this many calls, or {@link #BUSY_BYTES} bytes, open, each is limited to an equal
-     * share of {@link #SHARED_CALLS} or {@link #SHARED_BYTES}. The share drops to 0 when the total reaches
-     * {@code BUSY_CALLS + SHARED_CALLS} or {@code BUSY_BYTES + SHARED_BYTES}.
+     * The total number of open calls at which the member counts as busy. Each client is then limited to an equal share
+     * of {@link #SHARED_CALLS}. At a total of {@code BUSY_CALLS + SHARED_CALLS}, that share drops to 0.
+     * {@link #BUSY_BYTES} and {@link #SHARED_BYTES} limit the size of the calls in the same way.
      */
     private static final int BUSY_CALLS = 32_768;
 

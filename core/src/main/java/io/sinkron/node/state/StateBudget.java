@@ -63,9 +63,9 @@ public final class StateBudget {
     }
 
     /**
-     * Whether a member with this heap budget can't hold a state of this size. Commands that are never refused may push
-     * the state slightly over the cluster's budget, which even the smallest member tolerates. A heap is therefore too
-     * small only if it is below both the state's size and the cluster's current heap budget.
+     * Whether a member's heap budget is too small for a state of this size. That is so only if it is below both the
+     * state's size and the cluster's current heap budget. The second condition keeps the smallest member running when
+     * commands that are never refused have pushed the state slightly over its budget.
      */
     public boolean isTooSmall(long memberHeapBytes, long stateBytes) {
         return memberHeapBytes < stateBytes && memberHeapBytes < heapBytes;
@@ -119,9 +119,9 @@ public final class StateBudget {
     }
 
     /**
-     * Returns the most bytes of loaded cache values (those that a cache loader has produced) that are not counted
-     * towards {@link #dataBytes}, because they can be evicted to make room. The state can therefore briefly exceed its
-     * budget. A heap tolerates that but a disk may not, so this is 0 if the disk budget is below the heap budget.
+     * Returns how many bytes of loaded cache values (those that a cache loader has produced) are exempt from the limit
+     * {@link #dataBytes}. They are exempt because they can be evicted to make room. The exemption lets the state
+     * briefly exceed its budget, which a disk may not tolerate, so it is 0 if the disk budget is below the heap budget.
      */
     long overdraftBytes() {
         return diskBytes < heapBytes ? 0 : heapBytes / OVERDRAFT_PART;

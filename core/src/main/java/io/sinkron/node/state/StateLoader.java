@@ -85,10 +85,10 @@ public final class StateLoader {
     }
 
     /**
-     * Refuses a snapshot that is far too large for this node as soon as its head has been read, with a message that
-     * names the sizes instead of an OutOfMemoryError. It is not refused if this node's budget is at least the one
-     * recorded in the snapshot, because the cluster has then held the state within such a budget. {@link StateBudget}
-     * checks smaller excesses later, when this node reports its budget.
+     * Refuses a snapshot that is far too large for this node's heap budget, so that loading fails with a clear message
+     * instead of an OutOfMemoryError. The check applies as soon as the head has been read. A node whose budget is at
+     * least the cluster's budget, as recorded in the snapshot, always passes. A snapshot that is only slightly too
+     * large is loaded, and {@link StateBudget} checks it when this node reports its budget.
      */
     private void requireMemory(long snapshotBytes, long heapBytes) {
         boolean isLarge = snapshotBytes - heapBytes > heapBytes / LOADED_PART;

@@ -38,8 +38,8 @@ public final class UnconfirmedSessions {
     private long changes;
 
     /**
-     * The silence that began with the latest term, as long as its start time is only an estimate. The term's first
-     * {@link ConfirmSessions} supplies the time.
+     * The {@link Silence} shared by the sessions that became silent in the latest term. Its start time is only an
+     * estimate. The term's first {@link ConfirmSessions} supplies the real time, and clears this field.
      */
     private Optional<Silence> undated = Optional.empty();
 

@@ -74,7 +74,7 @@ public final class StoreMover {
      */
     private Runnable step = () -> {};
 
-    /** The store's epoch that {@link #fenced} last proposed to exceed, with a {@link PassEpoch} command. */
+    /** The epoch in the last {@link PassEpoch} that {@link #fenced} proposed, kept so that it isn't proposed twice. */
     private long passed;
 
     public StoreMover(Stores stores, LeaderDuties duties, Proposer proposer) {
@@ -174,10 +174,10 @@ public final class StoreMover {
     }
 
     /**
-     * Returns the writes that delete leftover keys from the external store. Each tombstone's version is at least the
-     * <em>horizon</em>, the version up to which all members have saved their writes, because the log may have forgotten
-     * a removal of the key up to that version. A tombstone at the horizon hides no unsaved write, since those all have
-     * higher versions.
+     * Returns the writes that replace leftover keys in the external store with tombstones. Each tombstone's version is
+     * at least the <em>horizon</em>, the version up to which all members have saved their writes. The tombstone thus
+     * stands in for any deletion of the key that the log has already purged. Unsaved writes have versions above the
+     * horizon, so a tombstone at the horizon doesn't hide them.
      */
     private List<MemoryOp> tombstones(List<Bytes> keys, List<MemoryValue> values) {
         long horizon = stores.state().memory().horizonVersion();

@@ -223,10 +223,10 @@ public final class Stores {
     }
 
     /**
-     * Proposes a higher epoch if the external store has recorded one above this node's. That happens if an earlier
-     * cluster used the store, which then refuses all lower epochs. However, a slow node may merely be behind its own
-     * cluster, and would then react to each new view by causing another. A linearizable read therefore brings the node
-     * up to date first.
+     * Proposes to raise the cluster's epoch above the one that the external store has recorded. This is needed if an
+     * earlier cluster used the store with a higher epoch, because the store refuses all lower ones. A linearizable read
+     * first brings this node up to date, so that a lagging node doesn't mistake its own cluster's latest epoch for that
+     * of another cluster.
      */
     void passEpoch(long stored, long now) {
         if (stored > viewEpoch && stored > passedEpoch) {
@@ -335,8 +335,8 @@ public final class Stores {
     }
 
     /**
-     * Returns a page of the keys in this node's own state. The listing ends with the page that reaches the end of the
-     * named caches' keys.
+     * Returns a page of main memory's keys from this node's own state. Only the keys of named caches are needed, so the
+     * listing ends with the first page that goes beyond them.
      */
     private MemoryStore.Page namedKeys(StoreRequest.MemoryKeys request) {
         MemoryStore.Page page = state().memory().keys(request.cursor(), request.limit());

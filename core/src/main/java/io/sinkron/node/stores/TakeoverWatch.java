@@ -35,9 +35,9 @@ final class TakeoverWatch {
     private boolean isSurvivor;
 
     /**
-     * A warning about lost writes that this node holds back because it was not a member of the view. It is released
-     * when a later view includes this node, or discarded if a view in which most voters are owners becomes active
-     * first.
+     * A warning about lost writes that is on hold, because a node warns only while it is a member of the active view.
+     * The warning is released when a later view includes this node. It is discarded when a view without this node has
+     * most voters as owners, because that view's members give the warning.
      */
     private @Nullable Finding untold;
 
@@ -89,10 +89,10 @@ final class TakeoverWatch {
     }
 
     /**
-     * Called when a view becomes active, to check whether cache writes may have been lost. That is so if two or more
-     * owners of the last active view are gone, because one may have held the backups of the other, or if the view
-     * invalidates the loaded cache values. A node warns only if it is a member of the view, so replaying the log after
-     * a restart raises no old warnings.
+     * Checks whether cache writes may have been lost, when a view becomes active. One sign of a loss is that two or
+     * more owners of the previous view are gone, because one may have held the other's backups. The other sign is that
+     * the view invalidates the loaded cache values. A node warns only if it is a member of the view, so replaying the
+     * log after a restart raises no old warnings.
      *
      * @param hasMajority whether most voters are owners. If not, the cluster is probably shutting down and its warnings
      *     will be lost, so the members of the next view warn too
