@@ -15,11 +15,11 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param epoch the epoch (number) of the active view, which is the list of serving members. If the fence is higher, the
  *     horizon has no effect
- * @param horizon 0, or a version up to which no member has an unsaved value or will write one. The store then raises
- *     its fence to the epoch. Unless {@code keepsDead} is set, it raises its floor to this version and forgets the
- *     {@linkplain MemoryValue#isDead dead} keys up to this version, some in each step. In either case, it ignores a
- *     write of this epoch to an absent key if the write's version is not above the horizon, because such a write is a
- *     late duplicate
+ * @param horizon a version up to which no member has an unsaved value or will write one; 0 for none. Given a horizon,
+ *     the store raises its fence to the epoch. From then on, a write of this epoch with a version up to the horizon is
+ *     a late duplicate, which the store ignores if the key is absent. Unless {@code keepsDead} is set, the store also
+ *     raises its floor to the horizon and forgets the {@linkplain MemoryValue#isDead dead} keys up to it, some in each
+ *     step
  * @param spared the keys that are in use, which the store moves to the end of their cache's eviction order
  * @param cache the name of the cache whose oldest entries are wanted
  * @param onlyLoaded whether to report only entries that a loader produced, and not those that were put

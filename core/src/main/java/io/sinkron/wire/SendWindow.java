@@ -34,8 +34,8 @@ final class SendWindow {
     private static final long IDLE_NANOS = Duration.ofSeconds(1).toNanos();
 
     /**
-     * If round trips are too slow even with the smallest window, the route is assumed to have become longer, and the
-     * estimate of the round trip is raised, but not above this value.
+     * The limit up to which the estimate of the shortest round trip may be raised. It is raised when round trips are
+     * too slow even with the smallest window, which suggests that the route has become longer.
      */
     private static final long MAX_DETOUR_NANOS = Duration.ofMillis(200).toNanos();
 

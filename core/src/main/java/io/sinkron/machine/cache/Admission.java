@@ -163,8 +163,8 @@ final class Admission {
         if (account.waiting.isEmpty()) {
             progressed(account);
         }
-        // A write that waits in the account of loads only to keep its order goes directly behind its key's previous
-        // write. If such writes went to the end, a frequently written key would never leave the queue.
+        // A write normally joins the end of the queue. In the account of loaded values, a write that needs no room goes
+        // directly behind its key's previous write. Otherwise a frequently written key would never leave that queue.
         if (ahead != null
                 && needsNoRoom(account, call)
                 && (ahead.last.isAdmitted || ahead.last.queue == loads.waiting)) {
@@ -177,15 +177,19 @@ final class Admission {
         return true;
     }
 
-    /** Whether a call is queued in the account of loads only to keep its order, and needs no room in that account. */
+    /**
+     * Whether {@code account} is that of the loaded values, and the call needn't wait for room in it. Such a call may
+     * still be queued there, to stay behind an earlier write of its key.
+     */
     private boolean needsNoRoom(Account account, PendingCall call) {
         return account == loads && waitedFor(call) != loads;
     }
 
     /**
-     * Returns the account in which a call may have to wait for room; null if there is none. The account of loads is
-     * returned only if it has no room for the call. An update waits for a bounded cache only before its function has
-     * started, because waiting afterwards could force the function to run again.
+     * Returns the account in which a call may have to wait for room; null if there is none. A load gets the account of
+     * loaded values if that is too full for it. Otherwise a call gets the account of its cache, if the cache is
+     * bounded. An update waits for a bounded cache only before its function has started, because waiting afterwards
+     * could force the function to run again.
      */
     private @Nullable Account waitedFor(PendingCall call) {
         CacheRequest request = call.request;
@@ -216,7 +220,7 @@ final class Admission {
         }
     }
 
-    /** Frees the room reserved for a call, and stops holding back later writes of its key on its behalf. */
+    /** Frees the room reserved for a call. New writes of its key no longer have to queue behind it. */
     void release(PendingCall call) {
         delayed.computeIfPresent(
                 call.request.key(), (key, all) -> all.writes.remove(call) && all.writes.isEmpty() ? null : all);
@@ -259,8 +263,9 @@ final class Admission {
     }
 
     /**
-     * Whether a value fits into this member's share. If nothing counts against the share, a larger value fits too: a
-     * loaded value may then use the room of all members, and a bounded cache only needs to have some room left.
+     * Whether a value fits into this member's share. A value that is larger than the whole share would never fit, so
+     * the test is looser while the share is unused. A loaded value must then fit into the free space of all members
+     * together, and any value fits into a bounded cache that isn't full.
      */
     private boolean hasRoom(Account account, long bytes) {
         return account.openBytes + bytes <= share(account)

@@ -30,14 +30,14 @@ final class AnswerOrder {
     private static final long PROMPT_NANOS = CacheOptions.RETRY_NANOS / 2;
 
     /**
-     * A peer with a backlog counts as having stopped answering after twice the time that its last answer took. This is
-     * the upper limit of that wait.
+     * The longest wait before a silent peer counts as having stopped answering. Normally the wait is twice the time
+     * that the peer's last answer took.
      */
     private static final long MAX_SILENCE_NANOS = 3_000_000_000L;
 
     /**
-     * The lower limit of the wait for a silent peer if the backlog exceeds {@link #FEW_BYTES}, unless a message to the
-     * peer seems to have just been lost.
+     * The shortest wait for a silent peer when resending is costly (see {@link #FEW_BYTES}). It doesn't apply if the
+     * peer's last answer suggests that messages are being lost.
      */
     private static final long COSTLY_SILENCE_NANOS = 800_000_000L;
 
@@ -47,7 +47,7 @@ final class AnswerOrder {
     private final Map<NodeId, Peer> peers = new HashMap<>();
 
     private static final class Peer {
-        /** The latest time at which any of the answered messages was first sent. */
+        /** When the newest message that the peer has answered was first sent. */
         long reachedNanos;
 
         long answeredNanos;

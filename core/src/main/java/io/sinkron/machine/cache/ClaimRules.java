@@ -62,9 +62,9 @@ final class ClaimRules {
     }
 
     /**
-     * Returns the answer to a claim that can't be granted: the key exists, is being loaded, or the load that the caller
-     * waited for has produced no value. A read-only copy is enough to find that out, so no other node's copy has to be
-     * invalidated. Returns null if the key can be claimed, which requires exclusive ownership.
+     * Returns the answer to a claim that can't be granted; null if the key can be claimed. A claim isn't granted if the
+     * key exists or is being loaded, or if the load that the caller waited for has produced no value. This check needs
+     * only a read-only copy of the key, whereas writing a claim invalidates the other nodes' copies.
      */
     static @Nullable CacheAnswer withoutClaim(Claim claim, MemoryValue current, LineState state, long nowMillis) {
         if (WriteRules.isPresent(current, nowMillis)) {

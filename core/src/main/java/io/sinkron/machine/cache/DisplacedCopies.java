@@ -7,10 +7,10 @@ import io.sinkron.common.XxHash64;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Reports {@link FindingCode#CACHE_TOO_SMALL} when a member's size limits keep forcing it to recall cache copies, that
- * is, to make its clients drop them, although the clients still need them. The number of evictions alone doesn't show
- * that, because a scan over many keys causes just as many. This class therefore remembers a sample of the recalled
- * copies, and counts how many of them the same client requests again. Not thread-safe.
+ * Reports {@link FindingCode#CACHE_TOO_SMALL} when clients keep losing cache copies that they still need. A member that
+ * reaches a size limit <em>recalls</em> copies, which makes its clients drop them. Many recalls alone don't show that
+ * the cache is too small, because a scan over many keys causes just as many. This class therefore remembers a sample of
+ * the recalled copies, and counts how many of them the same client requests again. Not thread-safe.
  */
 @NullMarked
 final class DisplacedCopies {
@@ -25,9 +25,10 @@ final class DisplacedCopies {
     private static final long PERIOD_NANOS = 10_000_000_000L;
 
     /**
-     * The finding is reported after this many consecutive bad periods. A period is bad if clients request sampled
-     * copies again at least {@link #MIN_MISSED} times, and at least a quarter as often as copies are sampled. Only a
-     * recall ends a period, and a period that has lasted twice {@link #PERIOD_NANOS} is never bad.
+     * The finding is reported after this many consecutive bad periods. A <em>miss</em> is a request for a copy in the
+     * sample. A period is bad if it has at least {@link #MIN_MISSED} misses, and at least one miss for every four
+     * copies added to the sample. A period ends with the first recall after {@link #PERIOD_NANOS}. If it lasts twice
+     * that long, recalls are rare, and the period doesn't count as bad.
      */
     private static final int PERIODS = 3;
 

@@ -26,7 +26,8 @@ final class EarlySaves {
     static final int MAX_PER_KEY = 2;
 
     /**
-     * Towards {@link #MAX_PER_PERIOD}, a write counts once, and once more for each full unit of this size in its value.
+     * Large values weigh more: for each full multiple of this size in its value, a write counts as one extra write
+     * towards {@link #MAX_PER_PERIOD}.
      */
     private static final int UNIT_BYTES = 8 << 10;
 

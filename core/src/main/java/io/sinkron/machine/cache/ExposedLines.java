@@ -11,9 +11,10 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Tracks the unsaved values that a change of the view (the set of members that serve keys) leaves on fewer than two
- * serving members. Such a line, which is this member's copy of a key, is <em>exposed</em>. This member confirms the new
- * view only when each exposed value is in main memory, or on two serving members again. Otherwise the failure of one
- * more member would lose the value unnoticed, because a loss is suspected only when a single view loses two members.
+ * serving members. A line (this member's copy of a key) with such a value is <em>exposed</em>. This member confirms the
+ * new view only when each exposed value is in main memory, or on two serving members again. Otherwise the failure of
+ * one more member would lose the value unnoticed, because the cluster suspects a loss only when two members leave in
+ * the same change of the view.
  *
  * <p>Values are normally saved through the member that is their key's home, but keys have no home until the new view is
  * active. These values therefore go directly to main memory, with the epoch of the previous view. Not thread-safe.

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * and its backup keep the value, and the home's transaction stays open and serves further readers.
  *
  * <p>No call may wait for a batch (rule W2 in {@code docs/internals/cache.md}). The home therefore calls {@link #hurry}
- * when a request has to wait for the key, or when the writer sends a {@link CacheMessage.WriteBack}. Batching has then
- * delayed a call, so the key's next values are not batched for a while. Not thread-safe.
+ * when a request has to wait for the key, or when the writer sends a {@link CacheMessage.WriteBack}. After that, the
+ * key's values are not batched for a while, so that they don't delay further calls.
  */
 @NullMarked
 final class GatheredStores {
@@ -87,8 +87,8 @@ final class GatheredStores {
     }
 
     /**
-     * If the batch contains a value of this key, flushes it and adds the key to {@link #hurried}, unless that set is
-     * full.
+     * Flushes the batch if it contains a value of this key. The key is then added to {@link #hurried}, if that set has
+     * room.
      */
     void hurry(Bytes key) {
         if (!waiting.containsKey(key)) {

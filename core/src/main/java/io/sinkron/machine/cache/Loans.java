@@ -34,9 +34,10 @@ import org.jspecify.annotations.Nullable;
  * delay looks like a slow network, so the protocol between members needs no rules for clients.
  *
  * <p>A client reads its copies only while it has a lease. A recall is complete when the client confirms it, or when the
- * lease expires that the client had <em>when the recall was sent</em>. Any later lease arrives after the recall, so the
- * client has dropped the copy before it can use that lease. For the same reason, a client may keep its other copies
- * between two leases, and an unresponsive client delays writes only once. Not thread-safe.
+ * client's lease expires. Only the lease that the client had <em>when the recall was sent</em> counts: a later lease
+ * arrives after the recall, when the copy is already dropped. A client may therefore keep its other copies from one
+ * lease to the next. While it has no lease, it isn't waited for, so an unresponsive client delays writes only once. Not
+ * thread-safe.
  */
 @NullMarked
 final class Loans {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.NullMarked;
  * Computes, from one measurement of main memory, how much must be evicted and how much more may be written. Immutable.
  *
  * <p>Values that loaders have produced can be evicted, and have two thresholds, given here as fractions of the store's
- * capacity. Both thresholds fall as other data grows.
+ * capacity. Both thresholds fall as the store fills up with data of other kinds.
  *
  * <ul>
  *   <li>The <em>target</em> is at most 3/8, and leaves 3/16 of the store free. Above it, the cache with the most loaded
@@ -45,7 +45,10 @@ final class MemoryRoom {
      */
     record Excess(CacheUse cache, boolean onlyLoaded, long bytes, long leastBytes) {}
 
-    /** @param budgetBytes the capacity to assume for a store without a limit, whose other data is then ignored */
+    /**
+     * @param budgetBytes the capacity to assume if the store has no size limit. The thresholds are then fixed fractions
+     *     of this capacity, however much the store holds
+     */
     MemoryRoom(MemoryUsage usage, long budgetBytes) {
         this.usage = usage;
         this.maxBytes = usage.maxBytes() == 0 ? budgetBytes : usage.maxBytes();

@@ -45,9 +45,10 @@ import org.jspecify.annotations.Nullable;
  * <em>horizon</em>: main memory can recognize a late write-back by its version alone, and drops the tombstones. See
  * "Tombstones and the horizon" in {@code docs/internals/cache.md}.
  *
- * <p>From feature level 4 on, main memory never forgets a removed or expired key above the horizon. Such keys are
- * <em>waiting</em> for a higher horizon, so their highest version is proposed every few seconds. A horizon that was
- * proposed only for waiting keys doesn't remove dead keys before their usual time. Not thread-safe.
+ * <p>From feature level 4 on, main memory keeps a removed or expired key until the horizon reaches its version, even
+ * after the usual minute. Until then the key is <em>waiting</em>. To let such keys go, the evicting member proposes
+ * their highest version every few seconds. Such a proposal doesn't shorten the minute for which tombstones stay. Not
+ * thread-safe.
  */
 @NullMarked
 public final class MemoryTrimmer {
@@ -75,9 +76,9 @@ public final class MemoryTrimmer {
     private static final long EVICTOR_IDLE_NANOS = Admission.STALL_NANOS / 2;
 
     /**
-     * How long a round waits for the answers to {@link Settle}. Entries that only a silent member uses are evicted, so
-     * the wait is long enough for a short pause of that member. It is shorter than {@link Admission#STALL_NANOS}, after
-     * which writes stop waiting for room.
+     * How long a round waits for the answers to {@link Settle}. The entries that a member uses are spared only if it
+     * answers, so the wait is long enough to outlast a short pause of a member. It is shorter than
+     * {@link Admission#STALL_NANOS}, after which writes stop waiting for room.
      */
     private static final long ANSWER_NANOS = Admission.STALL_NANOS / 5 * 4;
 
@@ -416,8 +417,8 @@ public final class MemoryTrimmer {
         int count = 0;
         for (long sum = 0; count < oldest.size() && sum < Math.min(excess.bytes(), MAX_ROUND_BYTES); count++) {
             long bytes = oldest.get(count).bytes();
-            // Once the threshold is met, further evictions only create a margin that saves rounds. That isn't worth an
-            // entry that is larger than the whole margin.
+            // Eviction continues to a margin below the threshold, so that fewer rounds are needed. Once the threshold
+            // is met, don't evict an entry that is larger than that whole margin.
             if (sum >= excess.leastBytes() && bytes > excess.bytes() - excess.leastBytes()) {
                 break;
             }
@@ -492,8 +493,8 @@ public final class MemoryTrimmer {
     }
 
     /**
-     * Handles the answer to an eviction, and frees this member's copy of the key if the copy is a tombstone that main
-     * memory already has and that no call needs. Returns false if the call is not one of this trimmer's evictions.
+     * Handles the answer to an eviction. Returns false if the call is not one of this trimmer's evictions. An eviction
+     * leaves a tombstone in this member's cache, which is freed here if it is saved and no call needs it.
      */
     public boolean completed(long call, Answer answer, long now) {
         Bytes key = call > FIRST_CALL ? evicting.remove(call) : null;

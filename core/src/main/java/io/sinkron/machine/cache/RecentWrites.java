@@ -94,7 +94,7 @@ public final class RecentWrites {
         if (gap >= 0) {
             return recent.get(gap).version();
         }
-        // Feature level 2 drops records without a trace, so a full list proves nothing before its oldest record.
+        // Feature level 2 drops records without a trace, so a full list may have lost any write older than its first.
         return recent.size() == MAX_RECENT ? recent.get(0).version() : 0;
     }
 
@@ -132,8 +132,8 @@ public final class RecentWrites {
     static @Nullable List<RecentWrite> with(List<RecentWrite> recent, RecentWrite write, int maxLists) {
         List<RecentWrite> longer = new ArrayList<>(recent);
         longer.removeIf(earlier -> plainKey(earlier).equals(write.key()));
-        // Even if maxLists selects the rules of level 2, another member may already have written this list by those of
-        // level 3. Use the old rules only if the list shows no sign of that.
+        // Another member may already use the rules of level 3 while this one is at level 2 (maxLists == 0). Apply the
+        // rules of level 2 only if the list shows no sign of level 3.
         boolean isOld = maxLists == 0 && longer.size() <= MAX_RECENT && indexOf(longer, RecentWrites::isTrace) < 0;
         Predicate<RecentWrite> isRival = other -> isOld || (!isTrace(other) && isMark(other) == isMark(write));
         if (longer.stream().filter(isRival).count() >= MAX_RECENT) {

@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
  *       replicated state, because a write-back is never refused.
  * </ul>
  *
- * <p>Small amounts may bypass these limits, so that a bulk import doesn't delay other writes. For this purpose, an
- * allowance of a quarter of the soft limit or of the share, whichever is smaller, is divided among <em>accounts</em>:
- * one for the small values of each cache, and one for its large values. Writes wait in the queue of their line, so the
- * writes of one key keep their order. Not thread-safe.
+ * <p>Small amounts may bypass these limits, so that a bulk import doesn't delay other writes. The total allowance is a
+ * quarter of the soft limit or of the share, whichever is smaller. It is divided equally among the <em>accounts</em> in
+ * use. Each cache has two accounts: one for its small values, and one for its large values. Writes wait in the queue of
+ * their line, so the writes of one key keep their order. Not thread-safe.
  */
 @NullMarked
 final class UnsavedBytes {
@@ -83,7 +83,7 @@ final class UnsavedBytes {
                         context.freeBytes / Math.max(1, context.view.members().size()));
     }
 
-    /** Whether the writes that bypass the hard limit have exceeded it by a quarter. */
+    /** Whether the unsaved bytes exceed the hard limit by more than a quarter. */
     private boolean isOverdrawn() {
         return totalBytes - totalBytes / 5 > context.maxUnsavedBytes();
     }

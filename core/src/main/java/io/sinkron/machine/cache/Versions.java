@@ -13,13 +13,14 @@ import org.jspecify.annotations.NullMarked;
  * <ul>
  *   <li><b>The floor of the view</b> (the current set of members) is above all versions of earlier views. A write that
  *       was lost with its node therefore never has the same version as a later write.
- *   <li><b>The generation</b> of a named cache, which changes when the cache is cleared. Its number is the version of
- *       the descriptor write that began it, and that version jumps above all versions of the previous generation.
+ *   <li><b>The generation</b> of a named cache, which changes when the cache is cleared. Clearing writes the cache's
+ *       {@link CacheDescriptor} with a version above all versions of the old generation. That version becomes the new
+ *       generation.
  * </ul>
  *
  * <p>From feature level 2 on, both floors are derived from the timestamp of a log entry times {@value #PER_MILLI}. No
- * key is written that often in a millisecond, so a later floor is above all earlier versions, even those of an earlier
- * cluster. The nodes' own estimates of the time can't be used, because they drift apart.
+ * key is written {@value #PER_MILLI} times in a millisecond, so a later floor is above all earlier versions, even those
+ * of an earlier cluster. The nodes' own estimates of the time can't be used, because they drift apart.
  *
  * <p>At level 1, each view has the 2^32 versions from {@code epoch << 32} on, and release 0.1.0 relies on that. A new
  * generation then skips 2^20 of them, as long as half of the view's versions are left. Not thread-safe.

@@ -238,12 +238,12 @@ final class JobRecord extends ImageList.ImageElement<JobRecord> {
     private boolean hasUnreportedRun(LockUse lock, long stamp) {
         long usedStamp = lock.lastTick().map(LastTick::beganMillis).orElse(0L);
         boolean maySoonReport = !lock.isFree() && stamp - usedStamp < UNREPORTED_MILLIS;
-        // If the last reported run succeeded and has the lock's tick, that tick is reported, even if an outage made the
-        // lock record it much later.
+        // An outage can make the lock record a tick long after its run was reported. There is no unreported run if the
+        // last report is a success for the lock's tick.
         boolean isReported = last.filter(run -> run.outcome() == Outcome.SUCCEEDED && run.tick() == lock.tick())
                 .isPresent();
-        // When a job first runs, its lock records a placeholder tick just before the run's own (see FirstTick), and an
-        // outage can delay that too. A tick before the reported one therefore doesn't indicate an unreported run.
+        // There is none either if the lock's tick precedes the reported one. It may be the placeholder that is recorded
+        // for a job's first run (see FirstTick), delayed by an outage.
         boolean isEarlier = last.filter(run -> run.tick() > lock.tick()).isPresent();
         return usedStamp - runStamp > UNREPORTED_MILLIS && !maySoonReport && !isReported && !isEarlier;
     }
@@ -256,9 +256,9 @@ final class JobRecord extends ImageList.ImageElement<JobRecord> {
         } else if (missedTick > covered) {
             return missedTick;
         }
-        // No run is expected if the lock has already recorded the announced tick. Otherwise a run is expected even if
-        // that tick is covered, for example by a pause, but not before the covered time ends. A live instance soon
-        // announces a later tick, so this detects a job that has no instance left.
+        // A run is expected at the announced tick, unless the lock has already recorded that tick. If the tick is
+        // covered, for example by a pause, the run is expected when the covered time ends. A job without instances thus
+        // becomes overdue, whereas a live instance soon announces a later tick.
         return plan.nextMillis() > Math.max(0, lock.tick()) ? Math.max(plan.nextMillis(), covered) : Long.MAX_VALUE;
     }
 

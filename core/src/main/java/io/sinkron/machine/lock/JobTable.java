@@ -104,8 +104,8 @@ final class JobTable {
     }
 
     /**
-     * Applies an operator's change, and returns the reason if it is refused. Operators may create twice as many records
-     * as reports may, so that a job can be paused when reports have filled the table.
+     * Applies an operator's change, and returns the reason if it is refused. The limit on the number of records is
+     * doubled for such a change, so that a job can be paused even when the reports of other jobs have filled the table.
      */
     private Optional<Reason> change(JobRecord job, long stamp, Runnable change) {
         if (!prepareChange(job, 2 * Limits.MAX_JOBS, stamp)) {

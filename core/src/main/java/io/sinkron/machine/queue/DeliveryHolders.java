@@ -31,8 +31,8 @@ final class DeliveryHolders {
     private static final int MAX_SESSIONS_OF_QUEUE = 1_024;
 
     /**
-     * The most unanswered requests. Uncertain queues are asked only while fewer than half this many are unanswered,
-     * which leaves room for returning the deliveries whose holders are known.
+     * The most requests from {@link #poll} that may be unanswered at a time. Uncertain queues are asked only while
+     * fewer than half this many are unanswered, which leaves room for returning the deliveries whose holders are known.
      */
     static final int MAX_RETURNS = 512;
 

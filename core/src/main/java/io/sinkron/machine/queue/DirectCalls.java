@@ -45,8 +45,8 @@ final class DirectCalls {
     private static final int MAX_SETTLED = 4_096;
 
     /**
-     * On an idle node, this many settled nonces trigger a command even if there is no call to send. A busy node waits
-     * for {@link #MAX_CALLS} of them.
+     * Settled nonces normally travel with the next command of calls. An idle node proposes a command just for them once
+     * this many are waiting. A busy node does so at {@link #MAX_CALLS} nonces.
      */
     private static final int QUIET_SETTLED = 16;
 
@@ -240,9 +240,9 @@ final class DirectCalls {
     }
 
     /**
-     * Returns the store operation for a call. The store is told not to remember a send that only adds messages (see
-     * {@link QueueRequest#isOnlyAdding}) and isn't relayed for a client. The log applies each command only once, so
-     * such a send can't be repeated.
+     * Returns the store operation for a call. The store normally remembers a send, to recognize a retry. That is turned
+     * off for this node's own sends that {@linkplain QueueRequest#isOnlyAdding only add messages}, because the log
+     * applies each command only once. A send that is relayed for a client may be repeated by that client.
      */
     private QueueOp operation(OpenCall call) {
         if (call.request instanceof QueueRequest.Dequeue dequeue) {

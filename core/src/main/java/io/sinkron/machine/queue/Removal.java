@@ -45,8 +45,8 @@ final class Removal {
     }
 
     /**
-     * Returns the next operation to run, and resets the following one to a look. Only {@link #prepared} chooses a
-     * different one, so the request starts over if an answer is lost, for example because the store fails.
+     * Returns the next operation to run. The step after it is a look, unless {@link #prepared} gets the answer and
+     * chooses another step. The request thus starts over if an answer is lost, for example because the store fails.
      */
     QueueOp takeStep() {
         QueueOp step = next;
