@@ -98,9 +98,11 @@ final class Confirmations {
     }
 
     /**
-     * Returns a future that completes when the write whose answer has just arrived is confirmed. An unanswered round
-     * can be shared, because answers arrive in command order, so Redis ran the write before that round's commands. If
-     * the future fails, the write may or may not have been applied.
+     * Returns a future that completes when the write whose answer has just arrived is confirmed. If the future fails,
+     * the write may or may not have been applied.
+     *
+     * <p>The write joins the newest round if Redis hasn't begun to answer that round. This is safe because Redis
+     * answers in command order, so it ran the write before the round's commands.
      */
     synchronized CompletableFuture<Void> next() {
         if (round == null || round.commands().get(0).isDone()) {

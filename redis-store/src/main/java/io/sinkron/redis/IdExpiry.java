@@ -15,9 +15,9 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Removes expired deduplication ids and idempotency keys from Redis. A <em>visit</em> runs a script that does so for
- * one queue. It needs neither a call to the queue, nor ownership of it, nor free memory, so it also works for idle
- * queues and in a full Redis. A queue is visited only after this node has claimed it as its owner, configured it or
- * sent to it. Thread-safe.
+ * one queue. Visits run on a timer, so they also reach idle queues. They work even if Redis is full or this node
+ * doesn't own the queue. This node starts to visit a queue once it has claimed ownership of it, configured it or sent
+ * to it. Thread-safe.
  */
 @NullMarked
 final class IdExpiry {

@@ -30,8 +30,8 @@ final class LostWrites {
     static final Duration LISTED = Duration.ofMinutes(15);
 
     /**
-     * How long an unused queue's counts are remembered. Redis keeps the owner's epoch of a dropped queue for a day. If
-     * the counts were remembered longer than that, a queue that another owner has dropped would look like a loss.
+     * How long an unused queue's counts are remembered. It must be less than a day, the time for which Redis keeps the
+     * epoch of a dropped queue. Without that epoch, a queue that a newer owner has dropped would look like a loss.
      */
     private static final Duration REMEMBERED = Duration.ofHours(12);
 
@@ -78,8 +78,8 @@ final class LostWrites {
     }
 
     /**
-     * Call this before sending operations. Reads the queue's counts if its server or its owner's epoch is new, or
-     * forgets them if the operations drop the queue.
+     * Reads a queue's counts from Redis, unless they are already known for this server and epoch. If the operations
+     * drop the queue, forgets its counts instead. Call this before sending the operations.
      */
     void sending(String queue, long epoch, List<QueueOp> operations, RedisChannel channel) {
         String server = channel.server();

@@ -54,8 +54,8 @@ final class RedisFindings {
 
     /**
      * Returns the finding for a risky Redis setting. Most risks are only warnings, because many operators accept them.
-     * It is an error if the Redis user {@code default} may not write, because an older Redis may then drop messages
-     * when it replays its append-only file, even after an orderly restart.
+     * The finding is an error only if the Redis user {@code default} lacks write permission. An older Redis may then
+     * drop messages when it replays its append-only file, even after an orderly restart.
      */
     private static Finding notDurable(String setting, String risk) {
         Finding usual = FindingCode.REDIS_NOT_DURABLE.finding(setting, risk);

@@ -186,8 +186,9 @@ final class SentinelConnection {
     }
 
     private CompletableFuture<Report> report(Link current) {
-        // Query the fail-over state before the address. If a replica is promoted between the two, the old state only
-        // makes the caller ask again. In the other order, the old primary's address would look current.
+        // Query the fail-over state before the primary's address, because a replica may be promoted between the two
+        // queries. The report then still shows a fail-over, and the caller asks again. In the opposite order, it would
+        // show the old primary and no fail-over.
         CompletableFuture<List<Object>> state = optional(question(current, "MASTER"));
         CompletableFuture<List<Object>> primary = question(current, "GET-MASTER-ADDR-BY-NAME");
         CompletableFuture<List<Object>> others = optional(question(current, "SENTINELS"));
@@ -214,8 +215,8 @@ final class SentinelConnection {
     }
 
     /**
-     * Whether the Sentinel is about to promote a replica. Merely standing for election doesn't count, because a
-     * Sentinel that is cut off from the primary may do that again and again.
+     * Whether the Sentinel is about to promote a replica. Merely asking the other Sentinels to elect it for a fail-over
+     * doesn't count, because a Sentinel that is cut off from the primary may do that again and again.
      */
     private static boolean isFailingOver(Map<String, String> state) {
         String step = state.getOrDefault("failover-state", "none");

@@ -56,7 +56,7 @@ final class Sentinels {
     /** The known Sentinels. This field and those below are guarded by {@code this}. */
     private final Map<Host, SentinelConnection> sentinels = new LinkedHashMap<>();
 
-    /** The primary of each open connection, by the future that ends the connection. */
+    /** One entry for each open connection: the future whose completion ends it, and the primary that it leads to. */
     private final Map<CompletableFuture<String>, Primary> followers = new HashMap<>();
 
     private long announcements;
@@ -187,8 +187,8 @@ final class Sentinels {
             List<Throwable> failures = answers.stream()
                     .map(answer -> Waits.join(answer.handle((report, error) -> error)))
                     .toList();
-            // Attach the causes only if no Sentinel has refused the password or the name. Startup retries if it finds
-            // an unanswered attempt among them, and a retry can't fix a refusal.
+            // Startup is retried if an attached failure shows that a Sentinel didn't answer. A retry can't help if any
+            // Sentinel has refused the password or the primary's name, so attach no failures in that case.
             if (failures.stream().noneMatch(StoreErrors::isRefusal)) {
                 failures.forEach(none::addSuppressed);
             }

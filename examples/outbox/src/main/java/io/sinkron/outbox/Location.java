@@ -56,8 +56,9 @@ record Location(String url, String server, String table, String description) {
     }
 
     /**
-     * Whether both locations refer to the same table. It is enough that either the URL or the server matches, because a
-     * server can have several URLs, and a proxy behind one URL can pass a query to a read replica.
+     * Whether both locations refer to the same table. Besides {@code table}, either the URL or the server must match.
+     * The URLs may differ because a server can have several. The servers may differ because a proxy can pass a query to
+     * a read replica.
      */
     boolean isSameOutbox(@Nullable Location other) {
         return other != null && table.equals(other.table) && (url.equals(other.url) || server.equals(other.server));

@@ -34,9 +34,9 @@ public final class ManagedOutbox {
     private volatile @Nullable OutboxRelay relay;
 
     /**
-     * Chooses which inserts through one JDBC URL are checked for a relay that reads their table. A connection's schema
-     * can change at any time, but looking it up costs a round trip. So only the inserts 1, 2, 4, 8 and so on are
-     * checked, and otherwise one every ten seconds.
+     * Samples the inserts through one JDBC URL, for the check that a relay reads their table. The check must be
+     * repeated because a connection's schema can change, but each one costs a round trip. So the sample consists of the
+     * 1st, 2nd, 4th, 8th insert and so on, plus one insert every ten seconds.
      */
     private static final class Sampler {
         private final Timer nextCheck = new Timer();
@@ -76,7 +76,8 @@ public final class ManagedOutbox {
      *
      * @param node a member or a client
      * @param retention how long sent and expired rows are kept
-     * @param allowSingleNode whether the node counts as a cluster even if it runs alone and in memory
+     * @param allowSingleNode whether the relay may take over the lease from a cluster's relay even if its node runs
+     *     alone and keeps its queues in memory; see {@link OutboxRelay}
      * @return the relay
      */
     public OutboxRelay startRelay(Sinkron node, Duration retention, boolean allowSingleNode) {

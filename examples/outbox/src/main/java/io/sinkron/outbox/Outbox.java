@@ -36,7 +36,7 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>Every committed message is sent at least once, unless its time to live passes first or it is
  * {@linkplain #retryFailed set aside}. Its delay and its time to live count from the insert, by the database's clock.
- * Its deduplication id is yours, or else the random UUID of its row. It gets two headers:
+ * Unless you set a deduplication id, the random UUID of its row is used. The message gets two headers:
  *
  * <ul>
  *   <li>{@code idempotency-key} is the business key, by which handlers recognize work that they have done. Unless you
@@ -193,8 +193,9 @@ public final class Outbox {
      * group. The script {@code io/sinkron/outbox/resend-DATABASE.sql} in the jar does the same. It is one {@code UPDATE}
      * without a timeout of its own. In MySQL and MariaDB, it blocks inserts into the outbox while it runs.
      *
-     * <p>If several of these rows have the same deduplication id that you have set, only the first is delivered,
-     * however far apart they were added. So never reuse an id for another event, and set it as the business key too.
+     * <p>If you have given several of the resent messages the same deduplication id, only the first is delivered,
+     * however far apart they were added. So if you set deduplication ids, use a new one for each event, and set it as
+     * the business key too.
      *
      * <p>This is only one step of a restore; see "After a restore" in {@code docs/backup.md}. In particular, give the
      * queues a {@code maxBytes} first, because a large resend can fill the cluster.

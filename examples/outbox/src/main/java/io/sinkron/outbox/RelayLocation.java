@@ -56,7 +56,7 @@ final class RelayLocation {
         }
     }
 
-    /** Unregisters this relay and completes its pending request, so that the other relays' answers decide the check. */
+    /** Unregisters this relay and completes its pending request, so that {@link #ifUnread} doesn't wait for it. */
     synchronized void stop() {
         hasStopped = true;
         RUNNING.remove(this);

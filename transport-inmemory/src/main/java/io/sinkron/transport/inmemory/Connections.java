@@ -334,8 +334,8 @@ final class Connections {
         }
 
         /**
-         * Passes the messages that have arrived to the listener. It passes at most one more than were waiting at the
-         * start, so that one fast sender can't monopolize the delivering thread.
+         * Passes the messages that have arrived to the listener. It stops after the messages that were already waiting,
+         * plus at most one more, so that a fast sender can't monopolize the delivering thread.
          */
         private void read(NodeId sender) throws MalformedMessageException {
             int waiting;

@@ -14,8 +14,8 @@ final class Connections {
     static final int MAX = 10_000;
 
     /**
-     * A connection may buffer at least this many frames of the maximum size: one in each direction, and spare room for
-     * the receive buffer, which grows beyond the frame that it collects.
+     * The lowest limit on a connection's buffered bytes, in frames of the maximum size. It allows one frame in each
+     * direction, plus spare room because the receive buffer can grow larger than the frame that it holds.
      */
     private static final int MIN_FRAMES = 4;
 

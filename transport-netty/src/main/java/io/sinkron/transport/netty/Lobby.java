@@ -26,8 +26,8 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>A connection waits here until its first frame or TLS record is complete, and a client also waits for a free place.
  * A full lobby closes its oldest connection. That rarely hits a member, because a member sends its first bytes
- * immediately and so leaves the lobby quickly. The newest client gets the next free place, because under overload the
- * oldest would time out during its handshake, and so would each one after it.
+ * immediately and so leaves the lobby quickly. The newest client gets the next free place. If the oldest went first,
+ * then under overload every client would wait so long that it timed out during its handshake.
  *
  * <p>Thread-safe.
  */

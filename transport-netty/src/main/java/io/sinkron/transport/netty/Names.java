@@ -50,9 +50,10 @@ final class Names {
     }
 
     /**
-     * Returns the addresses to try, in order: a freshly resolved one if the JVM's address seems outdated or is missing,
-     * and then the JVM's address. The JVM's resolver is still used because it has sources that this class lacks, such
-     * as mDNS or the resolver of a VPN.
+     * Returns the addresses to try, in order. Normally that is only the address from the JVM's resolver. A retry also
+     * looks the name up without a cache. If that result doesn't include the JVM's address, its first address is tried
+     * first. The JVM's resolver is always used because it has sources that this class lacks, such as mDNS or the
+     * resolver of a VPN.
      *
      * @param isRetry whether this is a later attempt to connect; the first attempt uses only the JVM's resolver
      */

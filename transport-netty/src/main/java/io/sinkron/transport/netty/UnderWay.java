@@ -33,7 +33,10 @@ final class UnderWay {
         handled += messages;
     }
 
-    /** Notes that this many messages were dropped. All earlier messages are treated as possibly lost too. */
+    /**
+     * Notes that this many messages were dropped. All earlier messages may have been lost too, so their retransmissions
+     * are no longer filtered out.
+     */
     synchronized void lost(long messages) {
         handled += messages;
         filter.lost(handled);

@@ -22,8 +22,8 @@ final class GrayFaults {
     }
 
     /**
-     * Delays each message to and from a member. The delay ranges from a harmless one to one whose round trip outlasts
-     * the default lease and election timeout.
+     * Delays each message to and from a member by a randomly chosen time. The shortest delays are harmless. With the
+     * longest, a round trip outlasts the default lease and election timeout.
      */
     Runnable slowMember(NodeId member, SeededRandom source) {
         mark("slow member");

@@ -11,11 +11,13 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays that target one kind of message at one host: either that kind arrives very late, or the process pauses right
- * after it has sent such a message. They are needed because evenly spread delays almost never separate two steps of one
- * operation by seconds. The kind is chosen uniformly among those that the host has seen, so rare kinds are hit as often
- * as heartbeats. A kind is a class of message, or of another {@link Input} or {@link NodeEffect} (output) of the host's
- * state machine. Not thread-safe.
+ * Injects long delays between two steps of one operation, which evenly spread delays almost never produce. Each delay
+ * targets one <em>kind</em> of event at one host: a class of message, or of another {@link Input} or {@link NodeEffect}
+ * (output) of its state machine. Either the inputs of that kind arrive very late, or the process pauses right after an
+ * effect of that kind.
+ *
+ * <p>The kind is chosen uniformly among those that the host has seen, so rare kinds are hit as often as heartbeats. Not
+ * thread-safe.
  */
 @NullMarked
 final class Delays {
@@ -72,7 +74,7 @@ final class Delays {
         arrivals.forEach(Runnable::run);
     }
 
-    /** Drops the held inputs, because their process has ended. */
+    /** Stops delaying inputs and drops the held ones, for example when their process has ended. */
     void clear() {
         late = null;
         held.clear();

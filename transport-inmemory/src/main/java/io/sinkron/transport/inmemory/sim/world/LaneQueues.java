@@ -27,9 +27,9 @@ final class LaneQueues {
     private boolean isSending;
 
     /**
-     * The total sending time that the most recently chosen lane had used before its turn. The lane with the lowest
-     * total sends next. An idle lane's total is raised to this value when it resumes, so that it can't monopolize the
-     * link.
+     * Keeps a lane that was idle from monopolizing the link. The lane that has had the least sending time sends next,
+     * and this field holds that time as of the latest choice. When an idle lane gets a message, its sending time is
+     * raised to at least this value.
      */
     private long servedNanos;
 

@@ -809,8 +809,8 @@ public abstract class SimulatedHost {
     }
 
     /**
-     * Sets the timer for the state machine's next deadline. An earlier deadline replaces a pending timer. A later one
-     * leaves it alone, and the timer sets itself again when it fires.
+     * Sets the timer for the state machine's next deadline. A pending timer is replaced only if the new deadline is
+     * earlier. If the deadline has moved later, the timer fires too early and then sets itself again.
      */
     private void scheduleTimer() {
         long deadline = lastMachine().deadline();

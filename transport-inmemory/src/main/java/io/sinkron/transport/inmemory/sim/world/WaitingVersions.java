@@ -22,7 +22,7 @@ final class WaitingVersions {
 
     private final Map<Bytes, Long> versions = new TreeMap<>();
 
-    /** Applies an operation to the table, unless it writes a value that is older than its key's waiting version. */
+    /** Applies an operation to the table, unless it writes a value that is older than the version kept for its key. */
     MemoryAnswer apply(MemoryOp operation, MemoryTable table) {
         if (!(operation instanceof MemoryOp.PutIfNewer put)) {
             return table.apply(operation);
