@@ -151,15 +151,23 @@ class FindingPromisesTest {
     }
 
     @Test
+    void aNewDiskThatHasItsVoteDoesNotMissItWhenItRestartsAlone() {
+        start();
+        SimulatedNode node = three.machine(2);
+        replaceDisk(node);
+        three.pass(Duration.ofSeconds(1));
+
+        three.machines().forEach(member -> member.crash(true));
+        node.start();
+        three.pass(Duration.ofSeconds(10));
+        assertFalse(cluster(2).status().isVoteMissing());
+    }
+
+    @Test
     void aVoterThatReturnsToAReplacedDiskSaysThatItHasNoVote() {
         start();
         SimulatedNode node = three.machine(2);
-        List<Server> founders = cluster(0).status().group().voters();
-        node.crash(true);
-        node.disk().wipe();
-        node.start();
-        three.until(() -> cluster(0).tolerableFailures() == 1
-                && !cluster(0).status().group().voters().equals(founders));
+        replaceDisk(node);
 
         three.run(0, () -> cluster(0).transferLeadership("n1"));
         three.pass(Duration.ofSeconds(2));
@@ -182,6 +190,15 @@ class FindingPromisesTest {
         node.start();
         awaitExactly(2);
         assertEquals(1, cluster(2).tolerableFailures());
+    }
+
+    private void replaceDisk(SimulatedNode node) {
+        List<Server> founders = cluster(0).status().group().voters();
+        node.crash(true);
+        node.disk().wipe();
+        node.start();
+        three.until(() -> cluster(0).tolerableFailures() == 1
+                && !cluster(0).status().group().voters().equals(founders));
     }
 
     private static NodeOptions withFounders(NodeOptions from, String... names) {
