@@ -60,7 +60,7 @@ public interface Driver extends ClientDriver {
     /**
      * Handles a report that other nodes know a later start of this node (see {@link NodeEffect.Outnumbered}). Each
      * start has a number, its <em>incarnation</em>, and {@code latest} is the highest one that they know. The node must
-     * restart with a higher number, or stop if it is already in use.
+     * restart with a higher number, or stop if its current incarnation has ever been in the view of live members.
      */
     void outnumbered(long latest);
 

@@ -113,7 +113,7 @@ public sealed interface Input
     /** The result of a {@link NodeEffect.Offload}. */
     record SnapshotDone(SnapshotResult result) implements Input {}
 
-    /** The result of a {@link NodeEffect.Compute}, or the reason why the function can't run. */
+    /** The result of a {@link NodeEffect.Compute}, or the reason why the caller's update function can't run. */
     record Computed(long call, int run, Updater.Change change) implements Input {}
 
     /** An external store has answered or failed. */
@@ -130,7 +130,7 @@ public sealed interface Input
      */
     record StoreTroubles(List<Finding> troubles) implements Input {}
 
-    /** The wall clock is this far ahead of the cluster's time; negative if it is behind. */
+    /** This node's wall clock is this far ahead of the cluster's time; negative if it is behind. */
     record ClockGap(long millis) implements Input {}
 
     /**

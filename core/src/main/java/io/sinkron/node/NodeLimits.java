@@ -62,7 +62,7 @@ public record NodeLimits(
         return maxCommandBytes / 2;
     }
 
-    /** Returns these limits with another maximum length of commands. */
+    /** Returns these limits with another {@code maxCommandBytes}. */
     public NodeLimits withMaxCommandBytes(int bytes) {
         return withSizes(bytes, snapshotAfterBytes, maxLogBytes, stateBudgetBytes);
     }

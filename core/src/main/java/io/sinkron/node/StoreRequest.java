@@ -14,7 +14,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public sealed interface StoreRequest {
-    /** Returns the setting that says where the store is. */
+    /** Returns the setting that says whether this request's store is external or kept in the log. */
     default Setting place() {
         return this instanceof Memory || this instanceof MemoryKeys || this instanceof Upkeep
                 ? Setting.EXTERNAL_MEMORY

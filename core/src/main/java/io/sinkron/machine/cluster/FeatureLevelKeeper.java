@@ -30,7 +30,7 @@ public final class FeatureLevelKeeper {
 
     /**
      * @param delayNanos how long all members must have supported a level before the cluster is raised to it
-     * @param retryNanos the time after which the command is proposed again if it was not applied
+     * @param retryNanos how long to wait before {@link RaiseLevel} is proposed again if the level hasn't risen
      */
     public FeatureLevelKeeper(long delayNanos, long retryNanos) {
         this.delayNanos = delayNanos;

@@ -19,8 +19,8 @@ import org.jspecify.annotations.NullMarked;
  * the job; it announces its next tick in a {@link JobPlan}, and reports its runs. A tick is <em>covered</em> if it
  * doesn't count as missed, because a run has happened since or the tick is excused (see {@link #excusedMillis}).
  *
- * <p>Values named {@code stamp} are in cluster time. All other times come from wall clocks, as the ticks do, because
- * cluster time may lag behind the wall clocks.
+ * <p>Values named {@code stamp}, and {@link LastTick#beganMillis}, are in cluster time. All other times come from wall
+ * clocks, as the ticks do, because cluster time may lag behind the wall clocks.
  */
 @NullMarked
 final class JobRecord extends ImageList.ImageElement<JobRecord> {
@@ -31,8 +31,8 @@ final class JobRecord extends ImageList.ImageElement<JobRecord> {
     private static final long GRACE_MILLIS = 60_000;
 
     /**
-     * If the job's lock records a tick more than this long after the last report, the run is assumed to be that of an
-     * instance that sends no reports.
+     * If the job's lock records a tick more than this long after the last report of a run, the tick is assumed to have
+     * run on an instance that sends no reports. {@link #hasUnreportedRun} has the exceptions.
      */
     private static final long UNREPORTED_MILLIS = 3 * JobPlan.FREQUENT_MILLIS;
 
@@ -56,7 +56,7 @@ final class JobRecord extends ImageList.ImageElement<JobRecord> {
     /** When {@link #last} was reported. */
     private long runStamp;
 
-    /** When a rerun was last requested; 0 for never. */
+    /** When a rerun was last requested; 0 if none was, or if the job has been paused since. */
     private long requestStamp;
 
     private boolean isRequestOpen;
@@ -153,7 +153,7 @@ final class JobRecord extends ImageList.ImageElement<JobRecord> {
         if (run.outcome() == Outcome.FAILED && token >= token(failure)) {
             failure = Optional.of(run);
         } else if (hasEnded && token == token(failure)) {
-            // This run was recorded as lost, but has now reported its end, so it was no failure.
+            // This run was recorded as lost, but has now reported that it ended without failing.
             failure = Optional.empty();
         }
         if (run.outcome() == Outcome.SUCCEEDED && token > token(success)) {

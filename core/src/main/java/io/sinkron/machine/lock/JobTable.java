@@ -44,7 +44,7 @@ final class JobTable {
         image.add(list);
     }
 
-    /** Returns all records, in order of their names. */
+    /** Returns all records, including expired ones, in order of their names. */
     List<LockRecord.OfJob> all() {
         return byName.values().stream().map(JobRecord::image).toList();
     }
@@ -67,8 +67,8 @@ final class JobTable {
      * Records a job's schedule, and its run if the report has one. The schedule is ignored if it comes with an outdated
      * report of a run.
      *
-     * @param lastToken an upper bound for the fencing tokens issued so far. A run with a greater token is ignored,
-     *     because it would hide the reports of all later runs
+     * @param lastToken an upper bound for the fencing tokens issued so far. A report of a run with a greater token is
+     *     ignored, because it would hide the reports of all later runs
      */
     LockAnswer report(LockCommand.ReportJob report, long lastToken, long stamp) {
         JobRecord job =

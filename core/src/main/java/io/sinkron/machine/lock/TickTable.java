@@ -25,7 +25,10 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class TickTable {
-    /** The estimated heap of an entry with both ticks, its command and its index entries, without the name. */
+    /**
+     * The estimated heap size of an entry, including its last and previous tick, its command id and its index entries,
+     * but not the lock's name.
+     */
     private static final int ENTRY_BYTES = 400;
 
     private final ImageWalk image;
@@ -61,7 +64,7 @@ final class TickTable {
         return Optional.ofNullable(byName.get(lock)).map(entry -> entry.value.last());
     }
 
-    /** Whether {@code tick} is present and not later than the lock's last tick, so that it must not run. */
+    /** Whether {@code tick} is present and not later than the lock's last tick. */
     boolean isPast(String lock, OptionalLong tick) {
         return tick.isPresent()
                 && last(lock).filter(last -> tick.getAsLong() <= last.tick()).isPresent();

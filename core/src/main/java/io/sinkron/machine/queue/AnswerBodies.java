@@ -43,7 +43,10 @@ public final class AnswerBodies {
         return new QueueReply.Executed(restore(remembered.answers(), tables.table(remembered.queue())));
     }
 
-    /** As {@link #restore(Answer, QueueTables)}, for a command that names the queue of each answer. */
+    /**
+     * As {@link #restore(Answer, QueueTables)}, for a direct command, which may span several queues. Each answer is
+     * restored from the queue that its part of the command names.
+     */
     public static Answer restore(Answer answer, QueueCommand.Direct command, QueueTables tables) {
         if (!(answer instanceof QueueReply.Remembered remembered)) {
             return answer;

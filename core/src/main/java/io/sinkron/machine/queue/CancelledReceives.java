@@ -16,7 +16,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class CancelledReceives {
-    /** The longest delay. It allows a lost message between nodes to be resent several times. */
+    /** The longest time that an answer is delayed. It is long enough to resend a lost network message several times. */
     private static final long PATIENCE_NANOS = 4 * OutStreams.RESEND_NANOS;
 
     private final List<QueueEffect> out;

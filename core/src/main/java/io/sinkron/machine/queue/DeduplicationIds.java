@@ -84,7 +84,10 @@ final class DeduplicationIds {
 
     private final ImageList<Block> blocks;
 
-    /** A circular index of the blocks, whose numbers are consecutive: a block is at its number modulo the length. */
+    /**
+     * A circular index of the blocks, whose numbers are consecutive: a block is at its number modulo the array's
+     * length.
+     */
     private Block[] ring = NO_BLOCKS;
 
     /** The hash table. A slot holds the position of the newest entry with a given hash, or 0 if it is free. */

@@ -46,8 +46,8 @@ final class DeliveryHolders {
     private static final long RECENT_NANOS = 60_000_000_000L;
 
     /**
-     * A queue's new owner asks about at most this many of the sessions that ended before it took over. The deliveries
-     * of older sessions return at their visibility timeout.
+     * A queue's new owner returns the deliveries of at most this many sessions that ended before the takeover, choosing
+     * the most recent ones. The other deliveries return at their visibility timeout.
      */
     private static final int MAX_RECENT = 64;
 
@@ -90,7 +90,10 @@ final class DeliveryHolders {
         isOpen = open;
     }
 
-    /** Notes that a session has received messages of a queue. An empty name means that the consumer has no session. */
+    /**
+     * Notes that a session has received messages of a queue. Does nothing if {@code session} is empty, which means that
+     * the consumer has none.
+     */
     void delivered(String queue, String session) {
         if (session.isEmpty()) {
             return;

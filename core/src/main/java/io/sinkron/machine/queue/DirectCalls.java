@@ -41,7 +41,10 @@ final class DirectCalls {
     /** The most calls in one command. */
     private static final int MAX_CALLS = 512;
 
-    /** The most settled nonces that wait here for a command. Further ones are left to the queue's owner. */
+    /**
+     * The maximum number of settled nonces that may wait here for a command. Further ones are sent through the queue's
+     * owner.
+     */
     private static final int MAX_SETTLED = 4_096;
 
     /**
@@ -254,7 +257,7 @@ final class DirectCalls {
                 : operation;
     }
 
-    /** Ends a command, and returns its steps in the order of their answers. */
+    /** Stops tracking an answered command, and returns its steps in the order of their answers. */
     List<Step> answered(long number) {
         return Objects.requireNonNull(underWay.remove(number));
     }

@@ -31,13 +31,16 @@ final class EnqueueMemory {
     /** The time that is returned if there is no entry. It is later than every real time. */
     static final long NEVER = Long.MAX_VALUE;
 
-    /** How long idempotency keys, deduplication ids kept as text, and those of moved messages are remembered. */
+    /**
+     * The retention time of idempotency keys, and of deduplication ids that are kept as text or belong to moved
+     * messages.
+     */
     private static final long DAY_MILLIS = 86_400_000;
 
     /** How long a nonce is remembered if its enqueue is never settled. */
     private static final long HOUR_MILLIS = 3_600_000;
 
-    /** The heap of a remembered answer without its key and value. */
+    /** The heap overhead of one {@link IdempotencyMemory} entry, excluding its key and value. */
     private static final int REMEMBERED_BYTES = HeapSize.ENTRY + HeapSize.OBJECT;
 
     private record FirstAnswer(long fingerprint, QueueAnswer.Enqueued answer) {}
@@ -105,7 +108,10 @@ final class EnqueueMemory {
         return unsettled.bytes();
     }
 
-    /** Returns the id of the message that was stored with a deduplication id; null if there is none in its window. */
+    /**
+     * Returns the id of the message that was stored with a deduplication id; null if the deduplication id is unknown or
+     * has expired.
+     */
     @Nullable
     String messageOf(String dedupId, long now) {
         if (!isHashing) {

@@ -27,8 +27,8 @@ final class OrphanedReceives {
     private record Ended(long stream, long target, long atNanos, Map<Long, String> queues) {}
 
     /**
-     * Handles a new view. Records the receives among {@code orphans}, the calls whose owners have left, and asks owners
-     * that have rejoined to resend their replies.
+     * Handles a new view. Records the receives among {@code orphans} (the calls sent to queue owners that have left),
+     * and asks owners that have rejoined to resend their replies.
      */
     void viewActive(View before, View view, List<OpenCall> orphans, List<QueueEffect> out, long now) {
         byOwner.values().removeIf(ended -> ended.queues.isEmpty() || now - ended.atNanos >= InStreams.REMEMBER_NANOS);

@@ -21,8 +21,8 @@ final class RelayedReceives {
     private final OwnerState state;
 
     /**
-     * The receives in progress, by {@link Relay#key}. One that finishes without a call of {@link #ended} stays until
-     * {@link #tick} removes it.
+     * The relayed requests in progress, by {@link Relay#key}. One that finishes without a call of {@link #ended} stays
+     * until {@link #tick} removes it.
      */
     private final Map<Long, Work> open = new HashMap<>();
 
@@ -69,7 +69,7 @@ final class RelayedReceives {
         return work.relay.orElseThrow().attempt();
     }
 
-    /** Remembers the deliveries of a request that has ended. */
+    /** Notes the end of a request. If it is the latest attempt of a relayed receive, remembers its deliveries. */
     void ended(Work work, long now) {
         if (work.relay.isEmpty()) {
             return;

@@ -84,7 +84,7 @@ final class Removal {
         return Optional.empty();
     }
 
-    /** Returns the answer of the last step, with the discarded messages in its count. */
+    /** Adds the number of discarded redriven messages to a purge's answer. Returns any other answer unchanged. */
     QueueAnswer total(QueueAnswer answer) {
         return answer instanceof QueueAnswer.Purged purged
                 ? new QueueAnswer.Purged(purged.count() + discarded)

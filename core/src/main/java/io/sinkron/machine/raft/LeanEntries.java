@@ -12,8 +12,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class LeanEntries {
     /**
-     * At most this long after a lean entry was proposed, every follower is treated as waiting for it. It limits how far
-     * the listeners and the stale reads of those followers lag behind.
+     * The maximum time from the proposal of a lean entry until all followers are treated as waiting for its commit.
+     * This limits how far event listeners and stale reads on followers lag behind.
      */
     static final long LINGER_NANOS = 10_000_000;
 

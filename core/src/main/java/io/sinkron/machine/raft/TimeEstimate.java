@@ -12,7 +12,10 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record TimeEstimate(long millis, long ageMillis) {
-    /** The age of an estimate that no leader has confirmed: about 35 years, so that sums of ages don't overflow. */
+    /**
+     * The age of an estimate that no leader has confirmed. At about 35 years, it exceeds any real age, but is small
+     * enough that sums of ages don't overflow.
+     */
     public static final long UNCONFIRMED = 1L << 40;
 
     /** The estimate of a node that doesn't know the time. */

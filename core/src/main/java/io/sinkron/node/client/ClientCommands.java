@@ -183,8 +183,8 @@ final class ClientCommands implements Route {
     }
 
     /**
-     * Returns true while the member is still answering commands that precede the sequence number {@code place}. That
-     * command is then probably queued on a slow link, and need not be resent.
+     * Returns true while the member is still answering commands that precede the one with sequence number
+     * {@code place}. The latter is then probably queued on a slow link, and need not be resent.
      */
     @Override
     public boolean isUnderWay(long place, long now) {
@@ -314,7 +314,7 @@ final class ClientCommands implements Route {
         }
     }
 
-    /** Cancels all waiting acquires, because the client is about to stop. */
+    /** Cancels all open acquires, because the client is about to stop. */
     void endWaits(long now) {
         proposer.cancelAcquires().forEach(acquire -> cancelWait(acquire, false, false, now));
     }

@@ -48,7 +48,8 @@ final class ClientRequests {
     private static final int MAX_BREAKS = 8;
 
     /**
-     * The member's deadline is up to this much earlier than the caller's, so that the member's answer arrives in time.
+     * The largest safety margin that is subtracted from the timeout sent to the member, so that the member's answer
+     * arrives before the caller's deadline.
      */
     private static final long MARGIN_NANOS = Duration.ofMillis(50).toNanos();
 
@@ -92,7 +93,7 @@ final class ClientRequests {
     private long unconfirmedBytes;
     private long confirmAtNanos;
 
-    /** A request, until both its caller and the member are done with it. */
+    /** The state of an open request, kept until both its caller and the member are done with it. */
     private static final class Open {
         final long id;
         final long call;
@@ -124,8 +125,8 @@ final class ClientRequests {
     }
 
     /**
-     * Returns what a request counts towards the limit of bytes in flight. A listing is small but its answer can be
-     * large, so it counts as a fixed share of the limit, which allows only a few listings at once.
+     * Returns the size that a request adds to the bytes in flight, which are limited. A listing request is small but
+     * its answer can be large, so it counts as a fixed share of the limit, which allows only a few listings at once.
      */
     private static int bytes(ClientRequest request) {
         if (request.isListing()) {
@@ -180,8 +181,8 @@ final class ClientRequests {
     }
 
     /**
-     * Returns how many more ordinary requests may be opened. Negative if requests that may exceed the limit, such as
-     * keepalives and acknowledgements, have done so.
+     * Returns how many more ordinary requests may be opened. The result can be negative, because some requests, such as
+     * keepalives and acknowledgements, may exceed the limit.
      */
     int freePlaces() {
         return ClientLimits.OPEN_CALLS - (held.size() + sent.size() - receives);
@@ -302,8 +303,8 @@ final class ClientRequests {
     }
 
     /**
-     * Schedules a confirmation if this is the answer to a send or a large answer. This must cover every answer that the
-     * member counts as unconfirmed, because the member withholds further large answers while too many bytes are
+     * Schedules a confirmation if the answer is large or reports a successful send. This must cover every answer that
+     * the member counts as unconfirmed, because the member withholds further large answers while too many bytes are
      * unconfirmed.
      */
     private void awaitsConfirmation(long id, Answer answer, long now) {
@@ -359,7 +360,8 @@ final class ClientRequests {
      * lost. The member that owns the queue requeues those messages when it sees a later attempt with the same id. This
      * method therefore sends one more attempt, which only reads the queue's statistics.
      *
-     * @param hasReachedOwner whether a later attempt is known to have reached the owner, so that none is needed
+     * @param hasReachedOwner whether a later attempt is known to have reached the owner, which makes the extra attempt
+     *     unnecessary
      */
     private void reclaim(Open open, boolean hasReachedOwner) {
         if (!hasReachedOwner
@@ -373,7 +375,8 @@ final class ClientRequests {
     }
 
     /**
-     * Handles a request that got no result: queues it to be sent again if that is safe, and otherwise ends its call.
+     * Handles a request that got no result: queues it to be sent again, or ends its call if it was cancelled, is unsafe
+     * to repeat, or has exceeded {@link #MAX_BREAKS}.
      *
      * @param isReturned true if the member has explicitly handed the request back, and so won't start it later; false
      *     if the connection broke
@@ -432,7 +435,7 @@ final class ClientRequests {
         }
     }
 
-    /** Ends the calls whose deadline is not after this time. */
+    /** Ends the calls whose deadline is at or before {@code until}. */
     void expire(long until) {
         for (Open open = deadlines.poll(until); open != null; open = deadlines.poll(until)) {
             boolean mayHaveBegun = sent.containsKey(open.id) || (open.attempt > 1 && !isHarmless(open.request));
@@ -470,7 +473,7 @@ final class ClientRequests {
         return sent.values().stream().allMatch(open -> isHarmless(open.request) && !open.request.isReceive());
     }
 
-    /** Ends the waits of receives, because the client is about to stop. */
+    /** Cancels all open receives, because the client is about to stop. */
     void endWaits() {
         Stream.concat(held.values().stream(), sent.values().stream())
                 .toList()

@@ -15,7 +15,8 @@ final class Liveness {
     private static final long LEAST_PATIENCE_NANOS = Duration.ofMillis(150).toNanos();
 
     /**
-     * The longest time that a request may go unanswered before the client pings the member to check that it is alive.
+     * The longest time that the client waits after a request before it pings the member. Any reply from the member,
+     * even to another request, cancels this early ping.
      */
     private static final long QUIET_NANOS = Duration.ofMillis(250).toNanos();
 
@@ -52,7 +53,8 @@ final class Liveness {
     }
 
     /**
-     * Called when the client sends a message that expects an answer. Brings the next ping forward, in case none comes.
+     * Called when the client sends a message that expects an answer. Brings the next ping forward, so that a dead
+     * member is detected sooner.
      */
     void asked(long now) {
         long soon = now + Math.min(QUIET_NANOS, patience(now) / 2);
@@ -86,7 +88,7 @@ final class Liveness {
         return isPinged ? pingedNanos + patience(now) : pingAtNanos;
     }
 
-    /** Returns the latest time at which the client would notice that its member has been silent since {@code now}. */
+    /** Returns the latest time at which the client would detect the failure if its member fell silent {@code now}. */
     static long noticedBy(long now) {
         return now + ClientLimits.PING_NANOS + PATIENCE_NANOS;
     }

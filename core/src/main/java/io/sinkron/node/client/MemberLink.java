@@ -41,12 +41,12 @@ final class MemberLink {
     private static final long RETRY_MILLIS = 500;
     private static final long STAGGER_NANOS = Duration.ofMillis(500).toNanos();
 
-    /** How long a client still reports itself as ready after it has left its member in an orderly move. */
+    /** The longest time that a client still reports itself as ready after it has left its member in an orderly move. */
     private static final long MOVE_NANOS = Duration.ofSeconds(1).toNanos();
 
     /**
-     * If a connection breaks within this time after it was established, the client pauses for as long before it
-     * reconnects, so that it doesn't flood a member that keeps dropping it.
+     * If a connection breaks within this time after it was established, the client waits this long before it opens a
+     * new one, so that it doesn't flood a member that keeps dropping it.
      */
     private static final long SHORT_NANOS = Duration.ofMillis(50).toNanos();
 
@@ -179,7 +179,7 @@ final class MemberLink {
         }
     }
 
-    /** Sends a message that expects an answer, and arranges a ping in case none comes. */
+    /** Sends a message that expects an answer, and arranges a ping in case the member doesn't reply. */
     void ask(Message message, long now) {
         tell(message);
         liveness.asked(now);
@@ -204,7 +204,7 @@ final class MemberLink {
                 + (tried.isEmpty() ? "" : " (" + String.join("; ", tried) + ")"));
     }
 
-    /** Returns the refusal of a call that was never sent. */
+    /** Returns the refusal for a call that ends while it is waiting to be sent or resent. */
     Refusal unavailable() {
         if (!finalReason.isEmpty()) {
             return new Refusal.Closed();
@@ -415,7 +415,10 @@ final class MemberLink {
         }
     }
 
-    /** Starts or finishes a move, a search or a ping that is due. Call this in every iteration of the event loop. */
+    /**
+     * Does whatever is due: starts or finishes a move, searches for a member, sends a ping, or spreads the load. Call
+     * this in every iteration of the event loop.
+     */
     void advance(long now) {
         if (phase == Phase.OPEN && !status.isServing() && now - idleEndNanos(now) >= 0) {
             move(
