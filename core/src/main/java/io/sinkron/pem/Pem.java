@@ -40,7 +40,7 @@ public final class Pem {
     private final List<MatchResult> blocks;
 
     /**
-     * Finds the blocks of a file.
+     * Splits a file's content into its PEM blocks, each from a {@code BEGIN} line to its {@code END} line.
      *
      * @param name the file's name, for error messages
      * @param content the file's bytes

@@ -21,7 +21,7 @@ public final class PurgeOptions {
         this.discardRedriven = discardRedriven;
     }
 
-    /** {@return the options of a purge that spares redriven messages} */
+    /** {@return the default options, with which a purge keeps the redriven messages} */
     public static PurgeOptions defaults() {
         return SPARING;
     }
@@ -35,7 +35,7 @@ public final class PurgeOptions {
      * <p>Messages that have arrived stay in their target. A batch that is being transferred during the call may still
      * arrive, although the purge counts it.
      *
-     * @param discard true to remove them for good; false by default
+     * @param discard true to delete the waiting redriven messages permanently; false by default
      * @return the changed options
      */
     public PurgeOptions discardRedriven(boolean discard) {

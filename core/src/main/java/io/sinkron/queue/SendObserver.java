@@ -21,13 +21,13 @@ import org.jspecify.annotations.NullMarked;
 @FunctionalInterface
 public interface SendObserver {
     /**
-     * Called on the sender's thread when a send of one or more messages begins. An exception fails the send without
-     * effect.
+     * Called on the sender's thread when a send of one or more messages begins. If this method throws, the send fails
+     * and nothing is sent.
      *
      * @param queue the queue's name
-     * @param headers accepts headers for the messages. A header is left out where the message has one of that name, or
-     *     where it exceeds the limits of headers. A send with an idempotency key gets none, since its repetition must
-     *     have the same messages
+     * @param headers an empty map for the headers to add to each message. A header is skipped if the message already
+     *     has one of that name, or would exceed a header limit. No headers are added to a send with an idempotency key,
+     *     because a retry must have identical messages
      * @return the callback for the end of the send
      */
     End begin(String queue, Map<String, String> headers);

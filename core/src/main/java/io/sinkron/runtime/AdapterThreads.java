@@ -19,17 +19,17 @@ public final class AdapterThreads {
     private volatile @Nullable Thread dead;
     private volatile boolean isClosed;
 
-    /** Creates the watch of one adapter. */
+    /** Creates an instance for the threads of one adapter. */
     public AdapterThreads() {}
 
-    /** Returns a factory of threads that must run until {@link #close}. */
+    /** Wraps a factory so that {@link #findings} reports it if one of its threads ends before {@link #close}. */
     public ThreadFactory watched(ThreadFactory factory) {
         return code -> factory.newThread(() -> {
             Thread current = Thread.currentThread();
             try {
                 ServingThreads.run(code);
             } finally {
-                // Netty catches the error and lets the thread end normally, so every early end counts.
+                // Netty catches an Error and lets the thread end normally, so any exit before close() is a failure.
                 if (!isClosed) {
                     dead = current;
                 }

@@ -27,8 +27,8 @@ final class CertificateWatch {
     private static final long LOOK_NANOS = Duration.ofSeconds(2).toNanos();
 
     /**
-     * The polling interval while no adapter has a certificate. It is long, so that the idle polling thread can end
-     * between two polls.
+     * The polling interval after a poll in which no adapter had a certificate or threw an exception. It is long, so
+     * that the idle polling thread can end between two polls.
      */
     private static final long LOOK_WITHOUT_TLS_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -50,7 +50,7 @@ final class CertificateWatch {
         this.reader = platform.worker(name + "-certificates", 1);
     }
 
-    /** Adds an adapter, before {@link #start}. */
+    /** Registers an adapter with the services that depend on it. Must be called before {@link #start}. */
     void add(Adapter adapter, ServiceKind... services) {
         adapters.computeIfAbsent(adapter, first -> EnumSet.noneOf(ServiceKind.class))
                 .addAll(List.of(services));

@@ -93,7 +93,7 @@ final class ClockGap {
             try {
                 writer.execute(() -> save(files));
             } catch (RejectedExecutionException busy) {
-                // The next observation tries again.
+                // The next call of observe() tries again to save the gap.
             }
         }
     }

@@ -97,8 +97,8 @@ final class Connections implements Connection.Listener {
     }
 
     /**
-     * Assigns the machine's number to a connection that this client has begun to open. The connection's first event may
-     * already be queued, but no turn has processed it yet.
+     * On a client, records the number that the machine has chosen for a connection that is being opened. The
+     * connection's first event may already be queued, but no turn has processed it yet.
      */
     void began(long number, Connection connection) {
         link(connection).numbered(number);
@@ -145,7 +145,10 @@ final class Connections implements Connection.Listener {
         unflushed.clear();
     }
 
-    /** A queued event. Its input is created later, because the connection may not have a number yet. */
+    /**
+     * A queued event. Its {@link Input} for the machine is created when it is dequeued, because the connection may not
+     * have a number yet.
+     */
     private record Arrival(LongFunction<Input> input, int bytes) {}
 
     /** The state of one connection. Each run of this task passes the connection's oldest event to the machine. */

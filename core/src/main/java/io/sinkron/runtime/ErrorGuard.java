@@ -32,7 +32,7 @@ final class ErrorGuard {
 
     private volatile Consumer<Throwable> stop = error -> {};
 
-    /** Sets the step that stops the node. It must not allocate. */
+    /** Sets the callback that stops the node. The callback must not allocate memory. */
     void onError(Consumer<Throwable> step) {
         stop = step;
     }
@@ -60,7 +60,7 @@ final class ErrorGuard {
         }
     }
 
-    /** Returns whether memory has run out. The JVM throws the same type of error if it can't start a thread. */
+    /** Whether a failure is an {@link OutOfMemoryError}, other than the one for a thread that can't be started. */
     static boolean isOutOfMemory(Throwable failure) {
         if (!(failure instanceof OutOfMemoryError)) {
             return false;

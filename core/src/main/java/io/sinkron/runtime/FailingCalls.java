@@ -14,9 +14,9 @@ import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Reports a finding when calls keep failing for a reason that no other finding explains, such as a link that is slow or
- * loses large packets. Successful calls in between don't clear the finding, because the problem may affect only some
- * queues or keys. Thread-safe.
+ * Reports a finding when calls keep failing for a reason that no other finding explains, such as a network link that is
+ * slow or loses large packets. Successful calls in between don't clear the finding, because the problem may affect only
+ * some queues or keys. Thread-safe.
  */
 @NullMarked
 public final class FailingCalls {

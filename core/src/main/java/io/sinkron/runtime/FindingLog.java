@@ -72,8 +72,8 @@ final class FindingLog {
      * Compares the node's current findings with the previous ones, and logs the differences.
      *
      * @param hasServed whether the node has been ready at any time since it started
-     * @param now the time just before the findings were read; findings that are older than those of the last comparison
-     *     are ignored
+     * @param now the time just before the findings were read; the call is ignored if an earlier call passed a later
+     *     time
      */
     synchronized void compare(List<Finding> findings, boolean hasServed, long now) {
         if (hasCompared && now - lastNanos < 0) {

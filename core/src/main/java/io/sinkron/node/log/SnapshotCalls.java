@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Holds the calls that are waiting for a snapshot to be written, as for a backup. Their deadlines need no timer,
+ * Holds the calls that are waiting for a snapshot to be written, such as backups. Their deadlines need no timer,
  * because lease renewals wake the event loop several times a second, and it calls {@link #answer} each time. Uses no
  * threads, clocks or I/O.
  */

@@ -16,7 +16,7 @@ final class UncommittedCommands {
     /** The most commands that are remembered. Duplicates of any further commands are appended to the log again. */
     private static final int MAX_COMMANDS = 16_384;
 
-    /** The index of each command, in the order of the log. */
+    /** The log index of each command, in ascending order. */
     private final Map<CommandId, Long> indexes = new LinkedHashMap<>();
 
     void add(CommandId command, long index) {

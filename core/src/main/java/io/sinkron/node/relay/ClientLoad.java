@@ -10,7 +10,7 @@ import org.jspecify.annotations.NullMarked;
  * Limits the open calls and commands of a member's clients. A <em>command</em>, such as a lock operation, is forwarded
  * to the leader for the log. A <em>call</em>, such as a send to a queue or a keepalive, is made by this member on the
  * client's behalf. The totals stay below the member's own limits, so that the member can still make its own calls. When
- * a total gets close to its limit, only the clients that have more than an equal share are refused.
+ * a total gets close to its limit, each client is limited to an equal share.
  *
  * <p>Commands have a separate total, so that a flood of sends can't keep a lock from being acquired or released. Calls
  * that receive messages have a separate total too, because they wait for a long time and must leave room for sends and
@@ -70,8 +70,8 @@ final class ClientLoad {
     }
 
     /**
-     * Returns the refusal if a client has too much open to make this request, and otherwise empty. Keepalives have a
-     * higher limit, so that the load of other clients doesn't make a session expire.
+     * Returns a refusal if the open calls of this client, or of all clients together, have reached a limit. Keepalives
+     * have a higher limit, so that the load of other clients doesn't make a session expire.
      */
     Optional<Refusal> refusal(ServedClient client, ClientRequest request) {
         if (request.isListing() && client.listings >= CLIENT_LISTINGS) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.NullMarked;
 /** The operations that the classes in this package need from the member on which they serve clients. */
 @NullMarked
 public interface Host {
-    /** Returns the replicated state, as far as it is applied. */
+    /** Returns this member's copy of the replicated state, which may lag behind the leader's. */
     ReplicatedState state();
 
     /** Returns the cluster's members, including those that are being added. */
@@ -28,15 +28,15 @@ public interface Host {
     void propose(Bytes command);
 
     /**
-     * Makes a call on behalf of a client. Its id must be negative, which routes the answer to
+     * Makes a call on behalf of a client. The call's id must be negative, which routes the answer to
      * {@code Outputs.Clients.completed}.
      */
     void call(Call call);
 
-    /** Returns the component that serves the clients' cache calls, and tracks the copies that they hold. */
+    /** Returns the component that serves the clients' cache calls and tracks their copies of cache entries. */
     Lender lender();
 
-    /** Cancels a call if it is waiting, as a receive does for messages. */
+    /** Cancels a waiting call, such as a receive that is waiting for messages. */
     void cancel(long call);
 
     /**

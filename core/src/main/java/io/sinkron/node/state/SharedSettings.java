@@ -13,8 +13,8 @@ import io.sinkron.wire.WireWriter;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Converts the cluster's settings into the lock table's limits, and to and from the bytes that carry a new cluster's
- * initial settings in its Raft membership.
+ * Derives the lock table's limits from the cluster's settings. Also encodes and decodes a new cluster's initial
+ * settings, which are stored with its Raft membership.
  */
 @NullMarked
 public final class SharedSettings {
@@ -34,8 +34,8 @@ public final class SharedSettings {
     public record Founding(Settings settings, int level) {}
 
     /**
-     * Encodes the initial settings. The feature level is appended only if it is above 1, so that level 1 keeps its
-     * format.
+     * Encodes the initial settings. The feature level is appended only if it is above 1, because the format of level 1
+     * has no such field.
      */
     public static Bytes encode(Settings settings, int level) {
         WireWriter out = new WireWriter(256);

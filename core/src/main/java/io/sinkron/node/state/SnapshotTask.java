@@ -10,7 +10,10 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public sealed interface SnapshotTask {
-    /** Returns the index of the last log entry that the snapshot includes, or 0 if this task doesn't know it. */
+    /**
+     * Returns the index of the last log entry that the snapshot includes, or 0 for a {@link Step} other than
+     * {@code Finish}.
+     */
     long index();
 
     /**

@@ -55,7 +55,7 @@ public final class StateBudget {
     private long heapBytes = UNBOUNDED;
     private long diskBytes = UNBOUNDED;
 
-    /** Returns the message for a node that has less memory than the state occupies. */
+    /** Returns the error message for a node whose heap budget is too small for the state. */
     public static String tooSmall(long stateBytes, long heapBytes) {
         return TOO_SMALL + stateBytes + " bytes, and this node has " + heapBytes
                 + " for it: start it with more heap (-Xmx) or a greater state budget (--state-budget), or let consumers"
@@ -77,7 +77,7 @@ public final class StateBudget {
         count();
     }
 
-    /** Forgets nodes that are no longer members of the group. */
+    /** Removes the budgets of the nodes that are not in {@code group}, the cluster's current members. */
     public void groupChanged(Collection<NodeId> group) {
         if (members.keySet().retainAll(group)) {
             count();

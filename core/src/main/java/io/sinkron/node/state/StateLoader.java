@@ -36,7 +36,9 @@ public final class StateLoader {
      */
     private static final long MAX_BLOCK_BYTES = 1L << 30;
 
-    /** A snapshot that exceeds this node's budget by at most 1/{@code LOADED_PART} is always loaded. */
+    /**
+     * {@link #requireMemory} lets a snapshot exceed this node's heap budget by 1/{@code LOADED_PART} of that budget.
+     */
     private static final int LOADED_PART = 4;
 
     /** Fills the lock table. Like {@link #state}, it is null until the head has been read. */
@@ -64,7 +66,7 @@ public final class StateLoader {
      * @param heapBytes how much of this node's heap the state may use
      * @throws java.io.UncheckedIOException if the snapshot can't be read from the disk
      * @throws InvariantViolation if the snapshot is too large for that heap, or if its content is invalid or has the
-     *     wrong log index. The checksum was correct, so invalid content must have been written that way
+     *     wrong log index. Snapshots have checksums, so invalid content is not caused by disk corruption
      */
     public static ReplicatedState restore(StoredSnapshot snapshot, long heapBytes) {
         try {

@@ -41,7 +41,7 @@ public interface StateSink {
         public void memberTooSmall(CommandId report, long budgetBytes, long stateBytes) {}
     };
 
-    /** A command has its answer, either from its own application or from a later command, as when a lock is granted. */
+    /** A command was answered. This happens when it is applied or, if it waits for a lock, when the wait ends. */
     void answered(CommandId id, Answer answer);
 
     /** A command was applied but has no answer yet, because it waits for a lock. */
@@ -59,24 +59,24 @@ public interface StateSink {
     /** Called after {@link #sessionEnded}, with the node that had opened the session. */
     default void sessionOfNodeEnded(String session, NodeId node) {}
 
-    /** A lock was taken from its holder without the holder's request, as by a forced release. */
+    /** A lock was taken from its holder without the holder's request, for example by a forced release. */
     default void grantRevoked(String session, CommandId grant) {}
 
     /** Queues were changed by a command that bypassed the members that own them, so the owners must catch up. */
     default void queuesChanged(QueueCommand.Direct command) {}
 
     /**
-     * Something has happened to an owner's request or hold of a lock. {@code what} names it, for example
-     * {@code "granted"}, {@code "waiting"} or {@code "released"}.
+     * The state of a lock has changed for one owner. {@code what} names the change, for example {@code "granted"},
+     * {@code "waiting"} or {@code "released"}.
      */
     void lockChanged(String lock, LockOwner owner, String what);
 
-    /** The member that sent the budget {@code report} has less heap than the state occupies, and must stop. */
+    /** A member must stop, because the heap budget in its command {@code report} is too small for the state. */
     void memberTooSmall(CommandId report, long budgetBytes, long stateBytes);
 
     /** An event has occurred that should be logged for operators. */
     default void noteworthy(NodeEvent event) {}
 
-    /** A queue without a dead-letter queue has dropped messages, at this cluster time. */
+    /** A queue without a dead-letter queue has dropped messages. {@code stampMillis} is the cluster time. */
     default void dropped(String queue, Map<DroppedMessages.Cause, Long> counts, long stampMillis) {}
 }

@@ -31,7 +31,7 @@ public final class UnconfirmedSessions {
     private static final int SESSIONS_A_RECORD = 64;
 
     private final TreeMap<String, Long> leftMillis = new TreeMap<>();
-    /** Since when each silent session has been silent. Never iterated, so the hash order doesn't matter. */
+    /** The {@link Silence} of each session that has one. No result depends on the iteration order. */
     private final Map<String, Silence> silences = new HashMap<>();
 
     private long term;
@@ -44,7 +44,8 @@ public final class UnconfirmedSessions {
     private Optional<Silence> undated = Optional.empty();
 
     /**
-     * Says since when no leader has reported a keepalive of a session.
+     * The start of a period in which a session is <em>silent</em>: no leader has reported a keepalive for it in a
+     * {@link ConfirmSessions} command.
      *
      * @param term the first term without a report for the session
      * @param sinceMillis the cluster time of that term's first {@link ConfirmSessions} or, if it had none, of the last

@@ -29,7 +29,7 @@ public final class MemoryServers {
     /** The epoch (number) of the latest view that has the same members as the view before it. */
     private long renewedEpoch;
 
-    /** The epoch of the newest view when the server changed; 0 if it never has. */
+    /** The epoch that was current when this node last noticed a change of server; 0 if it has noticed none. */
     private long lastEpoch;
 
     private long proposedNanos;
@@ -62,7 +62,7 @@ public final class MemoryServers {
 
     /**
      * Whether these answers must be discarded because the server has changed and the renewed view isn't active yet.
-     * Only reads are affected, because they determine a key's next version; completed writes stay valid.
+     * This applies only if they include the result of a read, because reads determine a key's next version.
      */
     boolean isTooEarly(List<MemoryAnswer> answers, ViewTable view) {
         return isWaiting(view) && answers.stream().anyMatch(MemoryAnswer.Fetched.class::isInstance);
@@ -80,8 +80,8 @@ public final class MemoryServers {
     }
 
     /**
-     * Returns the command that renews the view, if it is due. The caller must propose it, because it is recorded as
-     * proposed.
+     * Returns the command that renews the view, if it is due. The caller must propose it, because it is returned again
+     * only after {@link #REPEAT_NANOS}.
      */
     public Optional<ClusterCommand> next(ViewTable view, long now) {
         boolean isProposed = proposedNanos != 0 && now - proposedNanos < REPEAT_NANOS;

@@ -348,7 +348,7 @@ final class QueueAdapter implements Service {
         }
     }
 
-    /** Whether the store has operations of this node that it hasn't answered. */
+    /** Whether this node is waiting for the store to answer an operation. */
     boolean isAtStore() {
         return !atStore.isEmpty();
     }

@@ -53,7 +53,10 @@ interface Service {
      */
     void close(long deadline, long now);
 
-    /** Whether no operation is in progress, and the store has all writes of this node. */
+    /**
+     * Whether this service has no work left that delays a shutdown. For the queues, that means no unanswered requests.
+     * For the cache, it means no unsaved writes, and no copies from this node that clients may still read.
+     */
     boolean isIdle();
 
     /** Whether this service still depends on the given node, which should then delay its shutdown. */

@@ -364,8 +364,9 @@ public final class StoreMover {
     }
 
     /**
-     * Handles a store that has refused this view's epoch because an earlier cluster used it with a higher one. Proposes
-     * to raise this cluster's epoch above that, and refuses the move if that has already been tried.
+     * Handles a store that has refused this view's epoch because an earlier cluster used the store with the higher
+     * epoch {@code fence}. Proposes to raise this cluster's epoch above it, or refuses the move if that has already
+     * been tried.
      */
     private void fenced(long fence) {
         if (fence == passed) {
@@ -379,9 +380,9 @@ public final class StoreMover {
     }
 
     /**
-     * Whether an answer belongs to the awaited request of a move that is still in progress in the same view. The
-     * request is no longer awaited afterwards. Answers that arrive after the move has been settled must be ignored,
-     * because the values in the log may be incomplete from then on.
+     * Whether an answer belongs to the awaited request of a move that is still in progress in the same view. Also
+     * clears {@link #asked} if it equals {@code number}. Answers that arrive after the move has been settled must be
+     * ignored, because the values in the log may be incomplete from then on.
      */
     private boolean isCurrent(long number, long time) {
         now = time;

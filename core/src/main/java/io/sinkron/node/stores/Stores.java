@@ -65,7 +65,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class Stores {
-    /** The timeout of a linearizable read, as a number of resend intervals. */
+    /** The timeout of a linearizable read that has no deadline of its own, as a number of resend intervals. */
     private static final int MAX_RESENDS = 5;
 
     private static final long RETRY_MILLIS = 1_000;
@@ -105,7 +105,7 @@ public final class Stores {
         this.outputs = outputs;
     }
 
-    /** Returns this node's state, which may be behind. */
+    /** Returns this node's copy of the replicated state, which may lag behind the leader's. */
     public ReplicatedState state() {
         return applier.state();
     }
@@ -133,7 +133,8 @@ public final class Stores {
     }
 
     /**
-     * Whether this store is being moved to or from the external store. Its service holds back new operations meanwhile.
+     * Whether the queues or main memory, as selected by {@code place}, are being moved between the log and the external
+     * store. The affected service holds back new operations meanwhile.
      */
     boolean isMoving(Setting place) {
         return move.isPresent() && move.get().place() == place;
@@ -324,8 +325,9 @@ public final class Stores {
     }
 
     /**
-     * Converts the log's answer to a store's answer. Anything but a result is a failure. The failed command may have
-     * had an effect only if it was applied but its answer wasn't kept.
+     * Converts the log's answer to a store's answer. Anything but an {@code Executed} answer becomes a failure. The
+     * failure is marked as possibly applied only for {@code NOT_KEPT}, which means that the command's answer is no
+     * longer stored.
      */
     private Answer fromLog(Answer logged) {
         Answer answer = AnswerBodies.restore(logged, state().queues());

@@ -12,10 +12,10 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports two problems to operators that can follow the failure of a member: the next view is delayed while the
- * member's last cache writes are being saved, or some cache writes may have been lost. A <em>view</em> is the list of
- * serving members; it is first <em>prepared</em>, and becomes <em>active</em> when all of them are ready. Its
- * <em>owners</em> are the members that are assigned cache keys. Uses no threads, clocks or I/O.
+ * Warns operators of two problems that can follow the failure of a member: the next view is delayed while the member's
+ * last cache writes are being saved, or some cache writes may have been lost. A <em>view</em> is the list of serving
+ * members; it is first <em>prepared</em>, and becomes <em>active</em> when all of them are ready. Its <em>owners</em>
+ * are the members that are assigned cache keys. Uses no threads, clocks or I/O.
  */
 @NullMarked
 final class TakeoverWatch {
@@ -36,8 +36,8 @@ final class TakeoverWatch {
 
     /**
      * A warning about lost writes that is on hold, because a node warns only while it is a member of the active view.
-     * The warning is released when a later view includes this node. It is discarded when a view without this node has
-     * most voters as owners, because that view's members give the warning.
+     * The warning is released when a later view includes this node. It is discarded if a view without this node becomes
+     * active and a majority of the Raft voters are owners in it, because that view's members give the warning.
      */
     private @Nullable Finding untold;
 
@@ -94,8 +94,8 @@ final class TakeoverWatch {
      * the view invalidates the loaded cache values. A node warns only if it is a member of the view, so replaying the
      * log after a restart raises no old warnings.
      *
-     * @param hasMajority whether most voters are owners. If not, the cluster is probably shutting down and its warnings
-     *     will be lost, so the members of the next view warn too
+     * @param hasMajority whether a majority of the Raft voters are owners in the view. If not, the cluster is probably
+     *     shutting down and its warnings will be lost, so the members of the next view warn too
      */
     void activated(ViewTable views, boolean hasMajority) {
         List<NodeId> lost = ViewTable.lostOwners(lastActive, views.active());
