@@ -39,8 +39,8 @@ final class IdleRenewal<K, V> {
     }
 
     /**
-     * Extends the expiry of a value that was read. Completes with the value's new version and expiry, or with the value
-     * unchanged if it can't be renewed.
+     * Extends the expiry of a value that was read. Completes with a copy that has the new version and expiry. Completes
+     * with {@code read} itself if the renewal fails, another one is running, or the entry no longer has that value.
      */
     CompletableFuture<Value> renew(Operation<?> call, Value read) {
         if (!underWay.add(read.key())) {

@@ -90,8 +90,8 @@ final class LoadClaims {
     }
 
     /**
-     * Releases all claims, and waits for the answers for {@code patience} or one second, whichever is shorter. Running
-     * loaders are not stopped.
+     * Releases all claims, and waits for the releases to complete. The wait is limited to {@code patience} or one
+     * second, whichever is shorter. Running loaders are not stopped.
      */
     void close(Duration patience) {
         List<CompletableFuture<Answer>> claims;

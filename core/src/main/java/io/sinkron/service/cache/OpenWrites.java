@@ -24,7 +24,7 @@ final class OpenWrites {
         return steps;
     }
 
-    /** Blocks until no write is open or the time is over, and returns how many are still open. */
+    /** Blocks until no write is open or {@code nanos} have passed, and returns how many are still open. */
     int await(Platform platform, long nanos) {
         isAwaited = true;
         return count.get() == 0 || platform.awaitUninterruptibly(drained, nanos) ? 0 : count.get();

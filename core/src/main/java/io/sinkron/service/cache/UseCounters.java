@@ -81,7 +81,10 @@ final class UseCounters {
         }
     }
 
-    /** Counts a failed background refresh. No caller sees the failure, so this logs the 1st, 2nd, 4th, 8th, etc. */
+    /**
+     * Counts a failed background refresh. No caller sees the failure, so the 1st, 2nd, 4th, 8th, etc. failure is
+     * logged.
+     */
     void refreshFailed(Throwable failure) {
         long count = failedRefreshes.incrementAndGet();
         if (Long.bitCount(count) == 1) {

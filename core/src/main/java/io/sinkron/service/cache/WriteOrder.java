@@ -45,11 +45,11 @@ final class WriteOrder {
     private final Map<Bytes, Lane> lanes = new ConcurrentHashMap<>();
     private long places;
 
-    /** The open writes of one key. */
+    /** The queued and in-flight writes of one key. */
     private final class Lane {
         final TreeMap<Long, Write<?>> waiting = new TreeMap<>();
         final Set<Operation<?>> flying = new HashSet<>(2);
-        /** The generation of the writes in flight; unknown once one of them has been refused. */
+        /** The generation of the writes in flight; {@code UNKNOWN} once one of them is refused as outdated. */
         long generation;
         /**
          * A number that the writes in flight share, so that the node refuses the rest of them once it has refused one.
@@ -58,7 +58,7 @@ final class WriteOrder {
         long series;
         /** The latest deadline among the writes that have entered this lane. */
         long untilNanos;
-        /** Whether a thread is giving the waiting writes to the node. */
+        /** Whether a thread is currently sending this lane's queued writes. */
         boolean isAdvancing;
 
         Lane(long untilNanos) {
@@ -114,7 +114,8 @@ final class WriteOrder {
      * Writes a key in the cache's current generation. If the cache is emptied before the write is performed, the write
      * is repeated in the new generation.
      *
-     * @param request builds the request, given the key in its stored form, which includes the generation
+     * @param request builds the request, given the key in its stored form, which in a named cache includes the
+     *     generation
      */
     <R extends CacheRequest, T> CompletableFuture<T> write(
             Operation<?> call,

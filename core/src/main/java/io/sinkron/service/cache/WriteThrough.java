@@ -241,7 +241,9 @@ final class WriteThrough<K, V> {
                 .ask(ownCall(), parts.update(line, updater), answer -> Refusals.expect(answer, Updated.class));
     }
 
-    /** Starts an operation with its own deadline, so that a write is completed even if the user's call times out. */
+    /**
+     * Starts an operation with its own deadline, so that a write can finish even if the application's call times out.
+     */
     private Operation<?> ownCall() {
         return parts.lines().begin(parts.config().timeout()).prepaid();
     }

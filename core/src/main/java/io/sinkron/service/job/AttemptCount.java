@@ -18,7 +18,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record AttemptCount(String name) {
-    /** The highest number of an attempt. It must not change, because the stored counts are encoded with it. */
+    /** The highest attempt number. It must not change, because the stored counts are encoded with it. */
     public static final int LIMIT = 100;
 
     /**
@@ -29,7 +29,7 @@ public record AttemptCount(String name) {
      */
     public record Attempt(int number, long beganMillis) {}
 
-    /** Returns the count of the job with this name. */
+    /** Returns a handle to the attempt counter of the job with this name, without contacting the cluster. */
     public static AttemptCount of(String job) {
         return new AttemptCount(job + "#attempts");
     }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.NullMarked;
 /** Lets a scheduler outside of this module lock and record its jobs. The node's lock service implements it. */
 @NullMarked
 public interface JobRecording {
-    /** Returns the node's recorder. */
+    /** Returns the recorder through which this node updates and polls the cluster's job records. */
     JobRecorder recorder();
 
     /**

@@ -57,8 +57,8 @@ public final class JobReporter {
     /** A run in progress. */
     public interface Run {
         /**
-         * Reports the end. Call it before the job's lock is released, because a run that has neither a reported end nor
-         * its lock is shown as lost.
+         * Reports the end of the run. Call it before the job's lock is released, because a run that has neither a
+         * reported end nor its lock is shown as lost.
          */
         void end(Outcome outcome, String error);
     }
@@ -73,11 +73,11 @@ public final class JobReporter {
     }
 
     /**
-     * Announces the job and reads its record regularly, until {@link #stopWatching}.
+     * Polls the job's record until {@link #stopWatching}. A poll that finds no record asks the cluster to create one.
      *
      * @param onRequest is called on the node's timer thread when a poll finds a new request for a rerun. It is called
      *     even if another instance has started the run, so that this instance can take over if that one fails
-     * @throws IllegalArgumentException if this node can't have a job of this name
+     * @throws IllegalArgumentException if the job's name is invalid, or this node isn't allowed to use it
      */
     public void watch(Consumer<JobStatus> onRequest) {
         Arguments.name("name", name);
@@ -95,7 +95,8 @@ public final class JobReporter {
 
     /**
      * Begins a run under this lock, and reports its start. For a job that runs
-     * {@linkplain JobPlan#isFrequent frequently}, no start is reported, and only a sample of the ends.
+     * {@linkplain JobPlan#isFrequent frequently}, starts are not reported, and each outcome is reported at most once
+     * per {@link JobPlan#FREQUENT_MILLIS}.
      */
     public Run begin(LockHandle lock, long tick) {
         String node = recorder.calls().port().status().self().value();

@@ -20,8 +20,8 @@ final class Candidates {
     /**
      * Starts a candidate or a timer. If {@link #end} has already been called, it is stopped immediately.
      *
-     * @param start starts it, and receives a callback to run when it has ended
-     * @param end stops it, and returns a future that completes when its task has returned
+     * @param start starts the candidate or timer, which must run the given callback when it has ended
+     * @param end stops the candidate or timer, and returns a future that completes when its task has returned
      */
     void start(Consumer<Runnable> start, Supplier<CompletableFuture<Void>> end) {
         if (!add(end)) {

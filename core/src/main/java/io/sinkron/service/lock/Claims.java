@@ -15,7 +15,8 @@ import org.jspecify.annotations.NullMarked;
  * these is a <em>claim</em> of the owner on the lock. Thread-safe.
  *
  * <p>The counts decide whether a request may re-enter a lock. The cluster can't decide that, because it forgets a lost
- * lock. A node replaces its session when it expires, so all those sessions share one instance of this class.
+ * lock. When a node replaces its expired session, the new session uses the same instance of this class, so that the
+ * lost locks stay known.
  */
 @NullMarked
 final class Claims {
@@ -43,7 +44,7 @@ final class Claims {
                 new Lost("The lock '" + lock + "' was lost, and another owner may have held it since: " + advice));
     }
 
-    /** Returns an owner that has no claims. */
+    /** Returns a new owner name, which has no claims yet. */
     static String newOwner(Calls calls) {
         return "request-" + calls.nextNumber();
     }
@@ -87,7 +88,7 @@ final class Claims {
         count(lost, wanted, -1);
     }
 
-    /** Returns the refusal of a request that would re-enter a lost lock. */
+    /** Returns the exception to fail the request with if it would re-enter a lost lock; otherwise empty. */
     synchronized Optional<NotHolderException> objection(Wanted wanted) {
         if (lost.isEmpty() || !mayReenter(wanted)) {
             return Optional.empty();

@@ -87,7 +87,7 @@ final class CrashBackoff {
         return sinceMillis < pause.toMillis() ? Optional.of(pause.minusMillis(sinceMillis)) : Optional.empty();
     }
 
-    /** Deletes the count, and waits briefly for the cluster. */
+    /** Deletes the crash counter, and waits up to {@link #FORGET_PATIENCE} for the cluster's answer. */
     void forget() {
         calls.platform()
                 .awaitUninterruptibly(

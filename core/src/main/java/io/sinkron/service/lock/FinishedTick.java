@@ -59,7 +59,8 @@ final class FinishedTick {
     /**
      * Sends the command, and retries until the cluster accepts it or the lock is lost.
      *
-     * @param withoutLock the outcome if the lock has been lost: {@code UNKNOWN} once an attempt may have taken effect
+     * @param withoutLock the outcome to report if the lock is already invalid: {@code LOST} on the first attempt, and
+     *     {@code UNKNOWN} on a retry, because an earlier attempt may have taken effect
      */
     private void attempt(Outcome withoutLock) {
         if (!lock.isValid()) {

@@ -43,7 +43,10 @@ final class JdkLocks {
     private final AtomicBoolean isWatching = new AtomicBoolean();
     private final Consumer<String> atEndOfRun = this::releaseForgotten;
 
-    /** A thread's handles for each lock, the newest first. While the thread is alive, no other thread uses them. */
+    /**
+     * The handles of one thread or handler run for each lock, the newest first. While the thread is alive, no other
+     * thread uses them.
+     */
     private record Holder(Thread thread, Map<Key, Deque<Grant>> handles) {}
 
     private record Key(String lock, LockMode mode) {}

@@ -18,7 +18,7 @@ import io.sinkron.service.Request;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 
-/** Reads and changes the records of jobs for operators. Thread-safe. */
+/** Lets operators read and change the cluster's job records. Thread-safe. */
 @NullMarked
 final class JobControls implements JobAdministration {
     private final Calls calls;

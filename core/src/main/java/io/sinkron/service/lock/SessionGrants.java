@@ -30,7 +30,7 @@ final class SessionGrants implements GrantHandle.Session {
     private final SessionLease lease;
     private final Map<CommandId, GrantHandle> held = new ConcurrentHashMap<>();
 
-    /** The acquires under way, by their numbers. */
+    /** The pending acquires, keyed by {@code Acquire.number}. */
     private final Map<Long, Acquire> acquires = new ConcurrentHashMap<>();
 
     SessionGrants(Calls calls, Claims claims, SessionLease lease) {
@@ -80,7 +80,7 @@ final class SessionGrants implements GrantHandle.Session {
         held.remove(grant);
     }
 
-    /** Marks a handle as lost, because the cluster has released one or all of its locks. */
+    /** Marks a handle as lost, because the cluster has released at least one of its locks. */
     void revoked(CommandId grant) {
         GrantHandle handle = held.get(grant);
         if (handle != null) {
@@ -111,7 +111,8 @@ final class SessionGrants implements GrantHandle.Session {
     /**
      * Acquires locks as the next step of an operation, and completes the operation with their handle.
      *
-     * @param onRefusal called instead if the request fails; it must fail the operation or make a further step
+     * @param onRefusal called instead if the request fails; it must fail the operation or continue it, for example with
+     *     a retry
      */
     void acquire(Operation<Grant> operation, Wanted wanted, Consumer<RuntimeException> onRefusal) {
         // The cluster's feature level is known here, because it came with the answer that opened this session.
@@ -141,7 +142,7 @@ final class SessionGrants implements GrantHandle.Session {
         private final Consumer<RuntimeException> onRefusal;
         private final long number = calls.nextNumber();
 
-        /** The id of its call; 0 until that is made. */
+        /** The id of the call that requests the locks; 0 until the request is sent. */
         private volatile long call;
 
         Acquire(Operation<Grant> operation, Wanted wanted, Consumer<RuntimeException> onRefusal) {

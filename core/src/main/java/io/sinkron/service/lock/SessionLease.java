@@ -101,7 +101,7 @@ final class SessionLease {
         return false;
     }
 
-    /** Returns the failure of a call in this session after its end. */
+    /** Returns the exception with which calls fail once this session has ended. */
     SessionExpiredException expired() {
         return new SessionExpiredException(new LockAnswer.SessionExpired(id));
     }
@@ -166,7 +166,7 @@ final class SessionLease {
         }
     }
 
-    /** Reports the session as lost when its time is over, with or without an answer of the cluster. */
+    /** Reports the session as lost when its validity runs out, even if the cluster is unreachable. */
     private void watch() {
         if (checkValid()) {
             // Check again after one margin at the latest, because timers stop while the machine is suspended, whereas

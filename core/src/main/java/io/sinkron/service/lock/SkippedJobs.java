@@ -81,7 +81,8 @@ final class SkippedJobs {
     }
 
     /**
-     * Handles a tick that was refused because it is past or its job is paused. Blocks to read the job's last tick.
+     * Handles a tick that was refused because it or a later tick has already run, or because the job is paused. Blocks
+     * to read the job's last tick.
      *
      * @throws SinkronException if the job is stuck behind a tick in the future
      */

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An exclusive time slot, with which the consumers of a queue share a rate limit. Each turn is a grant of a lock, with
  * the turn's length as its minimum hold time, so the turns of one lock never overlap, and are granted in order. The
- * holder releases the lock early, and the cluster keeps it closed until the turn is over. The holder's death then
- * delays no later turn.
+ * holder releases the lock early, and the cluster grants it to nobody else until the turn is over. The holder's death
+ * then delays no later turn.
  *
  * <p>An instance of this class requests one turn. If it has to wait long, it reads the lock's state about once for each
  * turn ahead of it, and removes two kinds of obstacle:
@@ -88,7 +88,7 @@ public final class Turn {
         return acquire.end().thenAccept(grant -> {});
     }
 
-    /** Uses the granted turn: releases the lock, which the cluster keeps closed for the turn's length. */
+    /** Uses the granted turn: releases the lock, which the cluster won't grant again until the turn is over. */
     public void use() {
         var unused = Waits.join(acquire.end()).closeAsync();
     }

@@ -29,7 +29,8 @@ import org.jspecify.annotations.NullMarked;
  * @param permits the number of permits if the lock is a semaphore; 0 for an ordinary lock
  * @param askedWait the wait that the caller asked for; the first request's {@code maxWait} is what remains of it
  * @param tick the number that identifies a job's run, if the request is for one; otherwise empty
- * @param isUntilDone whether the tick is used up only when its job has returned
+ * @param isUntilDone whether the tick counts as done only once the job has returned normally, instead of when the lock
+ *     is granted
  * @param isEssential whether an overloaded node must not hold the request back, because a job would miss its run. A
  *     request with a tick is exempt even without this flag
  */

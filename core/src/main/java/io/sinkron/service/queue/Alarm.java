@@ -28,7 +28,7 @@ final class Alarm {
         this.check = check;
     }
 
-    /** Makes sure that the check runs by this time. */
+    /** Schedules the check for no later than {@code nanos}, a time on the {@link Platform#nanos} clock. */
     synchronized void setBy(long nanos) {
         if (cancellation != null && atNanos - nanos <= 0) {
             return;

@@ -92,7 +92,7 @@ final class CloseCall {
     }
 
     private static Set<Thread> skippedBy(List<Wait> circle) {
-        // The calls of an earlier cycle share one set, so collect the sets by identity to copy each only once.
+        // Calls from an earlier cycle may share a set, so collect the sets by identity to copy each only once.
         Set<Set<Thread>> earlier = Collections.newSetFromMap(new IdentityHashMap<>());
         circle.forEach(wait -> earlier.add(wait.call().skipped));
         Set<Thread> all = new HashSet<>();
