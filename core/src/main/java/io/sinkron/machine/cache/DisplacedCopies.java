@@ -17,8 +17,8 @@ final class DisplacedCopies {
     private static final int SLOTS = 8_192;
 
     /**
-     * When a new copy maps to an occupied slot of the sample, it replaces the old copy only once in this many times.
-     * The sample thus covers about the last half million copies.
+     * Only one in this many slot collisions replaces the slot's copy with the new one. The sample is thus drawn from
+     * about the last half million recalled copies.
      */
     private static final int REPLACING = 64;
 

@@ -18,8 +18,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class EarlySaves {
     /**
-     * The limit per period on writes that replace a stored value. Once it is exceeded, early saves stop until a whole
-     * period has stayed within it.
+     * The limit per period on writes whose loss would bring a stored value back. Once it is exceeded, early saves stop
+     * until a whole period has stayed within it.
      */
     static final int MAX_PER_PERIOD = 100;
 

@@ -70,7 +70,7 @@ final class ExposedLines {
         }
     }
 
-    /** Handles main memory's answer to a save. Returns whether the new view was still waiting for that save. */
+    /** Handles main memory's answer to a save. Returns whether that save was still delaying the new view. */
     boolean answered(MemoryUse.Secure use) {
         return isAwaited(use) && saves.remove(use.key()) != null;
     }

@@ -20,15 +20,18 @@ import org.jspecify.annotations.Nullable;
  * and its backup keep the value, and the home's transaction stays open and serves further readers.
  *
  * <p>No call may wait for a batch (rule W2 in {@code docs/internals/cache.md}). The home therefore calls {@link #hurry}
- * when a request has to wait for the key, or when the writer sends a {@link CacheMessage.WriteBack}. After that, the
- * key's values are not batched for a while, so that they don't delay further calls.
+ * when a request has to wait for the key, or when the writer sends a {@link CacheMessage.WriteBack}. If that flushes
+ * the batch, the key's values are normally not batched for a while, so that they don't delay further calls.
  */
 @NullMarked
 final class GatheredStores {
-    /** The longest delay of a value. It is far below {@link CacheOptions#RETRY_NANOS}, so it causes no resends. */
+    /**
+     * The longest time that a value waits in a batch. It is far below {@link CacheOptions#RETRY_NANOS}, so it causes no
+     * resends.
+     */
     static final long GATHER_NANOS = 50_000_000;
 
-    /** The most values in one batch. */
+    /** The maximum number of values in one batch. */
     static final int MAX_VALUES = 256;
 
     /**

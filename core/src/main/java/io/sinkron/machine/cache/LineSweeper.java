@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class LineSweeper {
-    /** The most lines that are visited in one slice. */
+    /** The maximum number of lines that one slice visits. */
     static final int SLICE = 4_096;
 
     private static final long PAUSE_NANOS = 1_000_000;

@@ -26,17 +26,17 @@ public final class LoadTimes {
     /** The feature level from which loaded values may carry their load time. */
     public static final int LEVEL = FeatureLevel.V4;
 
-    /** The flag of a value that ends with the time of its load. */
+    /** The bit that is set in a value's first byte if the value ends with its load time. */
     public static final int FLAG = 4;
 
     private LoadTimes() {}
 
-    /** Whether the value of a named cache has the time of its load. */
+    /** Whether a value of a named cache ends with a load time. */
     public static boolean isIn(Bytes value) {
         return value.size() > Long.BYTES && (value.at(0) & FLAG) != 0;
     }
 
-    /** Returns the time of a value that {@linkplain #isIn has it}. */
+    /** Returns a value's load time, in cluster time. {@link #isIn} must be true for the value. */
     public static long of(Bytes value) {
         return ByteBuffer.wrap(value.array()).getLong(value.size() - Long.BYTES);
     }

@@ -76,7 +76,7 @@ public sealed interface LoanMessage extends Message {
      * @param loans the numbers of their loans, in ascending order
      */
     record Used(List<Long> loans) implements FromClient {
-        /** The most loans of one message. */
+        /** The maximum number of loans that one message lists. */
         public static final int MAX_LOANS = 1 << 16;
 
         /** Makes an immutable copy of the list. */
@@ -95,8 +95,8 @@ public sealed interface LoanMessage extends Message {
     record Ask(long number, CacheRequest request, long timeoutNanos, int room, boolean isBlind) implements FromClient {}
 
     /**
-     * Says that the value is larger than {@link Ask#room}. The request had no effect, and the client repeats it with
-     * more room.
+     * Reports that the value which the member would send is larger than {@link Ask#room}. The request had no effect,
+     * and the client repeats it with more room.
      */
     record TooLarge(int bytes) implements Answer {}
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class LoanTable<L extends LoanTable.Hashed> {
-    /** The usual heap of an entry: a slot has 8 bytes, and a growing table is 62 % to 80 % full. */
+    /** The typical heap usage per entry: a slot takes 8 bytes, and a growing table is 62 % to 80 % full. */
     static final int ENTRY_BYTES = 12;
 
     private static final int SPARE_SLOTS = 4;

@@ -42,8 +42,8 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class Loans {
     /**
-     * The longest lease of a client. It must be short, because a member waits for its recalls before it confirms a new
-     * view (set of members), and is excluded if that takes two seconds.
+     * The maximum duration of a client's lease. It must be short, because a member waits for its recalls before it
+     * confirms a new view (set of members), and is excluded if that takes two seconds.
      */
     static final long MAX_LEASE_NANOS = 1_000_000_000L;
 
@@ -54,16 +54,16 @@ final class Loans {
     private static final int LINE_BYTES = 112;
 
     /**
-     * The number of recalls per {@link #PERIOD_NANOS} after which further ones are {@link #postponed}. It applies only
-     * to lines that this member has dropped, and for which no call waits.
+     * The number of recalls per {@link #PERIOD_NANOS} after which further ones are {@link #postponed}. The limit
+     * applies only to lines that this member has dropped and that no call is waiting for.
      */
     static final int PERIOD_RECALLS = 4_096;
 
     static final long PERIOD_NANOS = 20_000_000L;
 
     /**
-     * The most postponed recalls that are sent individually when the members change. If more remain, {@link #recallAll}
-     * is used.
+     * The higher limit that replaces {@link #PERIOD_RECALLS} when the members change. If recalls are still postponed
+     * once it is reached, {@link #recallAll} is used.
      */
     static final int VIEW_RECALLS = 65_536;
 
@@ -72,7 +72,7 @@ final class Loans {
     private final Consumer<Bytes> freed;
     private final BiConsumer<NodeId, Snoop> answer;
     private final Map<Long, Borrower> borrowers = new LinkedHashMap<>();
-    /** The borrowers by their bits in {@link Lent#holders}; null where a bit is free. */
+    /** The borrowers, indexed by their bit positions in {@link Lent#holders}; null where a bit is free. */
     private final List<@Nullable Borrower> byBit = new ArrayList<>();
     /** The lines that are lent to at least one client, in the order in which they were first lent. */
     private final Map<Bytes, Lent> lent = new LinkedHashMap<>();
@@ -91,7 +91,7 @@ final class Loans {
     private Timers.@Nullable Timer<Runnable> nextPeriod;
     private long periodStart;
     private int periodRecalls;
-    /** The number of the last loan or recall. */
+    /** The sequence number of the latest loan or recall. Both kinds share one sequence. */
     private long number;
 
     private long lentLineBytes;
@@ -124,7 +124,10 @@ final class Loans {
         }
     }
 
-    /** A recall that isn't confirmed. */
+    /**
+     * An unconfirmed recall. This member stops waiting for it at {@code until}, when the lease that the client had at
+     * the time of the recall expires.
+     */
     private record Open(long number, List<Lent> keys, long until) {}
 
     /** The loans of one line. A key has at most one such object, in {@link #lent}, {@link #recalling} or both. */
@@ -200,8 +203,9 @@ final class Loans {
     }
 
     /**
-     * Lends a client a copy of a line. Returns empty if the line's newest value isn't readable, a write is waiting for
-     * it, it is being recalled, its value exceeds {@code room} bytes, or the loans have used up their memory.
+     * Lends a client a copy of a line. Returns empty if this member isn't serving or is about to stop, if the line's
+     * newest value is unreadable or exceeds {@code room} bytes, if the line has a pending write or recall, or if the
+     * loans have used up their memory.
      */
     Optional<Copy> lend(long client, Bytes key, int room) {
         Line line = context.isServing && !isClosed ? lines.get(key) : null;
@@ -489,7 +493,7 @@ final class Loans {
         }
     }
 
-    /** Ends a client's lease at once, because it has dropped all copies. */
+    /** Ends a client's lease, loans and recalls at once, because the client has dropped all its copies. */
     void released(long client) {
         Borrower borrower = borrowers.get(client);
         if (borrower != null) {

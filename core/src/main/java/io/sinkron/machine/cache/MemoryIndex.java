@@ -52,7 +52,7 @@ final class MemoryIndex {
         }
     }
 
-    /** A linked list, the oldest entry first. */
+    /** A doubly linked list of entries in eviction order, oldest first. */
     private static final class Order {
         @Nullable
         StoredKey oldest;

@@ -97,7 +97,8 @@ final class MemoryRoom {
     }
 
     /**
-     * Returns the names of the caches with the option {@code keepLoaded}, whose loaded values are kept like put ones.
+     * Returns the names of the caches with the option {@code keepLoaded}, which keep their loaded values just like
+     * values that the application has put.
      */
     Set<String> keepingCaches() {
         return usage.caches().stream()

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Evicts entries from main memory to keep it within the thresholds of {@link MemoryRoom}. Every member regularly
- * <em>surveys</em> main memory, which means that it reads the sizes of the caches, for its {@link Admission} and its
- * status. One member, the one to which the hash ring assigns the empty key, also evicts. It works in rounds:
+ * <em>surveys</em> main memory: it reads the sizes of the caches, which its {@link Admission} and its status need. One
+ * member, the one to which the hash ring assigns the empty key, also evicts. It works in rounds:
  *
  * <pre>
  *   survey ──▶ Settle to all members ──▶ Evict the unused candidates ──▶ survey, with the horizon and the spared keys
@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class MemoryTrimmer {
-    /** The most caches that {@link #caches()} lists for the node's status. */
+    /** The maximum number of caches that {@link #caches()} lists for the node's status. */
     private static final int MAX_LISTED = 1_024;
 
     /** The ids of eviction calls start above this value, so that they don't collide with the node's other calls. */
@@ -92,8 +92,8 @@ public final class MemoryTrimmer {
     private static final long EVICT_NANOS = 2_000 * MILLISECOND;
 
     /**
-     * The minimum time between two proposals for waiting keys. They are rare because each one makes the members write
-     * back their older values.
+     * The minimum time between two proposals for waiting keys. Such proposals are kept rare because each one makes the
+     * members write back their older values.
      */
     private static final long WAITING_NANOS = 5_000 * MILLISECOND;
 
@@ -186,7 +186,7 @@ public final class MemoryTrimmer {
         this.admission = cache.controller.admission;
     }
 
-    /** Returns the largest caches as of the last survey, the largest first. */
+    /** Returns the largest caches as of the last successful survey, the largest first. */
     public List<CacheUse> caches() {
         return caches;
     }
@@ -218,7 +218,10 @@ public final class MemoryTrimmer {
         return context.level >= FeatureLevel.V3 && context.isServing && context.placement != null && !cache.isClosing();
     }
 
-    /** Returns when {@link #next} must be called again, or {@code far} if that is earlier or nothing is due. */
+    /**
+     * Returns the time at which {@link #next} must be called again, or {@code far} if that is earlier or nothing is
+     * due.
+     */
     public long deadline(long far) {
         boolean waits = phase == Phase.SETTLING || (phase == Phase.IDLE && isDue);
         return waits && isActive() && dueNanos - far < 0 ? dueNanos : far;

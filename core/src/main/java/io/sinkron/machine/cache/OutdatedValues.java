@@ -32,7 +32,7 @@ final class OutdatedValues {
         this.home = home;
     }
 
-    /** Returns this node's copy of the descriptor of an entry's cache; null if it has none. */
+    /** Returns this node's copy of the descriptor of an entry's cache; null if it has no readable copy. */
     static @Nullable Bytes localDescriptor(LineTable lines, Bytes entry) {
         Line line = lines.get(descriptorKey(entry));
         return line != null && line.isReadable() ? line.visible.value() : null;
@@ -62,9 +62,9 @@ final class OutdatedValues {
     }
 
     /**
-     * Finds out from the cache's descriptor whether the cache keeps loaded values. Without a local copy, it reads the
-     * descriptor from main memory, which is up to date because descriptors are written through. To the home, the two
-     * reads look like one slow read.
+     * Looks up in the cache's descriptor whether the cache keeps loaded values, and then answers the home's read. If
+     * this node has no copy of the descriptor, it reads the one in main memory, which is up to date because descriptors
+     * are written through. The home notices this extra read only as a delay.
      */
     private void findRetention(MemoryUse.Describe use) {
         Bytes key = use.read().key();

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Up to 16 writes with an <em>application's key</em> ({@code operation:key}), each with its answer.
  *   <li>Up to 16 <em>marks</em> (an at sign and a client's name). A mark records a client's last write for which the
  *       application gave no idempotency key.
- *   <li>Up to 64 <em>lists of hashes</em> ({@code #} and the hashes), each of up to 256 displaced application's keys.
- *       Repeating such a write has no effect, and is answered with an unknown outcome.
+ *   <li>Up to 64 <em>lists of hashes</em> ({@code #} and the hashes), each for up to 256 displaced writes that had an
+ *       application's key. Repeating such a write has no effect, and is answered with an unknown outcome.
  *   <li>At most one <em>gap</em> (only an at sign), which has the highest version of a displaced mark.
  * </ul>
  *
@@ -36,10 +36,10 @@ import org.jspecify.annotations.Nullable;
 public final class RecentWrites {
     private static final int MAX_LISTS = 64;
 
-    /** The most records of a value. */
+    /** The maximum number of records in a value's list of recent writes. */
     public static final int MAX_RECORDS = MAX_LISTS + 1 + 2 * MAX_RECENT;
 
-    /** The answer to a repeated write of which only the hash of its idempotency key is left. */
+    /** The answer to a repeated write whose record has been reduced to the hash of its idempotency key. */
     // Protocol text: clients compare it, including its number, so it must not change.
     static final Refusal FORGOTTEN =
             new Refusal.OutcomeUnknown("a write with this idempotency key was made, and more than " + MAX_RECENT
@@ -98,7 +98,7 @@ public final class RecentWrites {
         return recent.size() == MAX_RECENT ? recent.get(0).version() : 0;
     }
 
-    /** Whether an application's key is among the hashes. */
+    /** Whether the hash of an application's idempotency key is in one of the lists of hashes. */
     static boolean isDisplaced(List<RecentWrite> recent, String key) {
         if (recent.isEmpty() || !isHashes(recent.get(0)) || key.startsWith(OF_CLIENT)) {
             return false;
@@ -114,7 +114,7 @@ public final class RecentWrites {
         return false;
     }
 
-    /** Returns the total length of the lists of hashes. */
+    /** Returns the total size of the lists of hashes, in bytes. */
     static long hashBytes(List<RecentWrite> recent) {
         long bytes = 0;
         for (int i = 0; i < recent.size() && isHashes(recent.get(i)); i++) {
@@ -127,7 +127,7 @@ public final class RecentWrites {
      * Returns a copy of the list with a write added, replacing any earlier record of the same idempotency key. Returns
      * null if there is no room for the write.
      *
-     * @param maxLists the most lists of hashes; 0 for the rules of feature level 2
+     * @param maxLists the maximum number of lists of hashes; 0 for the rules of feature level 2
      */
     static @Nullable List<RecentWrite> with(List<RecentWrite> recent, RecentWrite write, int maxLists) {
         List<RecentWrite> longer = new ArrayList<>(recent);

@@ -6,7 +6,7 @@ import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Remembers, for each key, the series of {@link CacheRequest.Guarded} writes in which a write was refused. A
+ * Remembers, for each key, the latest series of {@link CacheRequest.Guarded} writes in which a write was refused. A
  * <em>series</em> consists of a key's writes that are in flight together. A guarded write is refused if the node has no
  * current copy of the cache's descriptor, and the caller then repeats it. The later writes of the series must be
  * refused too, even if the node has the descriptor by then, or they would overtake that repetition. Not thread-safe.

@@ -38,7 +38,7 @@ public record Retention(OptionalLong maxStoredBytes, Optional<Boolean> keepLoade
                 Optional.ofNullable(found.group(2)).map(Boolean::valueOf));
     }
 
-    /** Returns the options in an encoded descriptor; none if this release can't read it. */
+    /** Returns the options in an encoded descriptor; {@link #DEFAULT} if this release can't read it. */
     public static Retention of(Bytes descriptor) {
         return CacheDescriptor.generationOf(descriptor) == 0
                 ? DEFAULT
@@ -82,7 +82,7 @@ public record Retention(OptionalLong maxStoredBytes, Optional<Boolean> keepLoade
                 || (keepLoaded.isPresent() && other.keepLoaded.isEmpty());
     }
 
-    /** Returns the bound; {@link Long#MAX_VALUE} for none. */
+    /** Returns the cache's size limit in main memory; {@link Long#MAX_VALUE} if it has none. */
     public long boundBytes() {
         return maxStoredBytes.orElse(Long.MAX_VALUE);
     }

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 /** One key of a {@link MemoryTable}, with its value and its position in the {@link MemoryIndex}. Not thread-safe. */
 @NullMarked
 final class StoredKey extends ImageElement<StoredKey> {
-    /** The heap of a key's map entry and of this object. */
+    /** The heap bytes used by this object and by its entry in the table's map. */
     private static final int OVERHEAD_BYTES = HeapSize.ENTRY + HeapSize.OBJECT;
 
-    /** The heap of a key's entry in the table's index of expiry times. */
+    /** The heap bytes used by a key's entry in the table's index of expiry times. */
     private static final int END_BYTES = HeapSize.ENTRY + HeapSize.OBJECT;
 
     final Bytes key;
@@ -23,7 +23,8 @@ final class StoredKey extends ImageElement<StoredKey> {
     long endMillis;
 
     /**
-     * The position in the eviction order. Entries that were written or spared from eviction later have higher numbers.
+     * The position in the eviction order. The more recently an entry was written or spared from eviction, the higher
+     * its number.
      */
     long order;
 
@@ -41,7 +42,7 @@ final class StoredKey extends ImageElement<StoredKey> {
         return bytes(key, value) + (endMillis == 0 ? 0 : END_BYTES);
     }
 
-    /** Returns the heap that a key with this value takes, not counting an entry in the index of expiry times. */
+    /** Returns the heap bytes used by a key with this value, not counting an entry in the index of expiry times. */
     static long bytes(Bytes key, MemoryValue value) {
         return OVERHEAD_BYTES + HeapSize.of(key) + value.heapBytes();
     }

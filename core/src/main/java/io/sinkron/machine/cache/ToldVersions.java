@@ -18,7 +18,10 @@ final class ToldVersions {
 
     private final int maxKeys;
 
-    /** Open addressing, at most half full. A slot is a hash and a version; version 0 marks a free slot. */
+    /**
+     * A hash table with open addressing, at most half full. Each slot consists of two elements, a key's hash and its
+     * version; version 0 marks a free slot.
+     */
     private long[] young = {};
 
     private long[] old = {};
@@ -34,7 +37,10 @@ final class ToldVersions {
         return version != 0 || old.length == 0 ? version : old[slot(old, hash) + 1];
     }
 
-    /** Stores a version, which must be positive. Returns whether the old table was discarded to make room for it. */
+    /**
+     * Stores a version, which must be positive. Returns true if the young table had no room for it, and therefore
+     * replaced the old table.
+     */
     boolean put(long hash, long version) {
         boolean isFull = youngKeys == maxKeys && young[slot(young, hash) + 1] == 0;
         if (isFull) {

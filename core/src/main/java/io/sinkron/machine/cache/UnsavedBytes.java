@@ -38,7 +38,7 @@ final class UnsavedBytes {
 
     private static final int SMALL_BYTES = 2 << 10;
 
-    /** A call stops waiting for the soft limit when it has this much time left. */
+    /** A call may exceed the soft limit once only this much time is left until its deadline. */
     private static final long URGENT_NANOS = 3_000_000_000L;
 
     private final Context context;
@@ -149,8 +149,8 @@ final class UnsavedBytes {
     }
 
     /**
-     * Checks a value once its real size is known. Returns a refusal if it is much larger than estimated while the hard
-     * limit is far exceeded; null if it may be written.
+     * Checks a value once its real size is known. Returns a refusal if the value exceeds the bytes counted or reserved
+     * for its line by more than {@link #SMALL_BYTES} while {@link #isOverdrawn} is true; null otherwise.
      */
     @Nullable
     Refusal refusal(Line line, MemoryValue written) {
@@ -175,7 +175,7 @@ final class UnsavedBytes {
         }
     }
 
-    /** Notes that main memory has a value of the line, which may have been replaced since. */
+    /** Records that main memory has stored this value. The line may already have a newer one. */
     void saved(Line line, MemoryValue value) {
         Charge charge = chargeOf(line);
         count(charge, -1);

@@ -23,7 +23,7 @@ import org.jspecify.annotations.NullMarked;
  * of an earlier cluster. The nodes' own estimates of the time can't be used, because they drift apart.
  *
  * <p>At level 1, each view has the 2^32 versions from {@code epoch << 32} on, and release 0.1.0 relies on that. A new
- * generation then skips 2^20 of them, as long as half of the view's versions are left. Not thread-safe.
+ * generation then skips 2^20 of them, as long as more than half of the view's versions are left. Not thread-safe.
  */
 @NullMarked
 public final class Versions {
@@ -51,7 +51,7 @@ public final class Versions {
         return Math.max(epoch * PER_EPOCH, level < FeatureLevel.V2 ? 0 : stampMillis * PER_MILLI);
     }
 
-    /** Records the feature level and the timestamp of the last applied log entry. */
+    /** Updates {@link #logFloor} from the feature level and the timestamp of the last applied log entry. */
     void applied(int level, long stampMillis) {
         logFloor = floor(0, level, stampMillis);
     }

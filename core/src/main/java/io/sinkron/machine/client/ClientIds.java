@@ -19,7 +19,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class ClientIds {
     /**
-     * The incarnation (the number of a node's start) of every client. It is constant, because each start has a new id.
+     * The incarnation of every client. A member's incarnation grows with each restart, but a client gets a new id
+     * instead.
      */
     public static final long INCARNATION = 1;
 
@@ -55,7 +56,7 @@ public final class ClientIds {
         return parts.matches() ? parts.group(1) + ":" : "";
     }
 
-    /** Whether an id has the form of a client's. */
+    /** Whether an id has the form of a client id: a name, a dot, and 16 lowercase hexadecimal digits. */
     public static boolean isValid(NodeId id) {
         return FORM.matcher(id.value()).matches();
     }

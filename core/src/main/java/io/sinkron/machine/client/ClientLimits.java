@@ -11,15 +11,19 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class ClientLimits {
     /**
-     * The limit on a client's open requests, not counting queue receives. Keepalives, {@link #LOCK_READS} and
-     * {@link #SETTLEMENTS} may exceed it. The same number separately limits the client's open commands.
+     * The limit on a client's open requests, not counting queue receives. Keepalives, {@linkplain #LOCK_READS reads of
+     * a single lock} and {@linkplain #SETTLEMENTS settlements} may exceed it. The same number separately limits the
+     * client's open commands.
      */
     public static final int OPEN_CALLS = 8_192;
 
-    /** The most queue subscriptions of a client. */
+    /** The maximum number of queue subscriptions per client. */
     public static final int SUBSCRIPTIONS = 8_192;
 
-    /** The most open receives of a client: one for each subscription, and some that the application makes itself. */
+    /**
+     * The maximum number of open queue receives per client: one for each subscription, and some that the application
+     * makes itself.
+     */
     public static final int OPEN_RECEIVES = SUBSCRIPTIONS + 1_024;
 
     /**
@@ -42,7 +46,10 @@ public final class ClientLimits {
      */
     public static final int OPEN_BYTES = 16 << 20;
 
-    /** The most open {@linkplain ClientRequest#isListing listings} of a client; further ones wait at the client. */
+    /**
+     * The maximum number of open {@linkplain ClientRequest#isListing listings} per client; further ones wait at the
+     * client.
+     */
     public static final int OPEN_LISTINGS = 16;
 
     /**
@@ -53,7 +60,8 @@ public final class ClientLimits {
     public static final int UNCONFIRMED_BYTES = 16 << 20;
 
     /**
-     * The size from which the answer to a queue receive or peek is long, and counts towards {@link #UNCONFIRMED_BYTES}.
+     * An answer to a queue receive or peek is <em>long</em> if it takes at least this many bytes of heap. Long answers
+     * count towards {@link #UNCONFIRMED_BYTES}.
      */
     public static final int LONG_ANSWER_BYTES = 1_024;
 

@@ -34,8 +34,9 @@ public sealed interface ClientMessage extends Message {
      * Asks the member to propose a command of this client to the replicated log. Answered with {@link Applied},
      * {@link Waiting} or {@link WaitEnded}. The client repeats it until then, at any member.
      *
-     * @param answeredBelow as in {@link io.sinkron.common.Command}
-     * @param untilMillis as in {@link io.sinkron.common.Command}
+     * @param answeredBelow all of the client's commands with a lower sequence number have been answered, so the cluster
+     *     may forget their answers
+     * @param untilMillis the latest cluster time at which the command may be applied
      * @param isWaiting whether the client knows that the command was applied and is waiting for a lock, and only asks
      *     for the result
      */
@@ -51,7 +52,7 @@ public sealed interface ClientMessage extends Message {
     /**
      * A call that the member makes for the client. Ends with {@link Answered} or {@link Returned}.
      *
-     * @param attempt 1, and one more for each earlier attempt that may have had an effect
+     * @param attempt 1 plus the number of earlier attempts that may have taken effect
      */
     record Request(long id, long remainingMillis, int attempt, ClientRequest request) implements ClientMessage {}
 
@@ -73,7 +74,7 @@ public sealed interface ClientMessage extends Message {
     /** Asks for {@link Event}s. */
     record Subscribe() implements ClientMessage {}
 
-    /** Asks for no more {@link Event}s; from version 2 on. */
+    /** Asks the member to stop sending {@link Event}s. Available from version 2 on. */
     record Unsubscribe() implements ClientMessage {}
 
     // From the member
@@ -130,15 +131,16 @@ public sealed interface ClientMessage extends Message {
     /** Reports that the client has lost a lock without releasing it, for example by a forced release. */
     record GrantLost(String session, long sequence) implements ClientMessage {}
 
-    /** A session that the client has opened is over. */
+    /** Reports that one of the client's sessions has ended. */
     record SessionEnded(String session) implements ClientMessage {}
 
     /** Carries the answer to a {@link Request}. */
     record Answered(long id, Answer answer) implements ClientMessage {}
 
     /**
-     * Hands a {@link Request} back unanswered. The client must repeat it at another member, or at this one after it has
-     * confirmed its answers.
+     * Hands a {@link Request} back unanswered, for the client to repeat. Either the client has been asked to
+     * {@link Leave} and must use another member, or it has reached {@link ClientLimits#UNCONFIRMED_BYTES} and must
+     * first confirm the answers that it has received.
      *
      * @param maybeDone whether the request may already have taken effect
      */
@@ -160,7 +162,10 @@ public sealed interface ClientMessage extends Message {
         }
     }
 
-    /** Asks the client to go to another member as soon as its requests have ended. */
+    /**
+     * Asks the client to switch to another member. The client first waits for its open requests, for at most
+     * {@link ClientLimits#DRAIN_NANOS}.
+     */
     record Leave(String reason) implements ClientMessage {}
 
     /** Says why the member closes the connection. */
