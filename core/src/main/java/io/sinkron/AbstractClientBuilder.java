@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Internal: applications use the subclass {@link Sinkron.ClientBuilder}, whose Javadoc shows these options.
  *
- * @param <B> the builder, which each option returns
+ * @param <B> the concrete builder type, which each setter returns
  * @hidden
  */
 @NullMarked
@@ -56,10 +56,12 @@ public abstract class AbstractClientBuilder<B> {
      * builder.servers("sinkron.shop.svc:7401");      // a DNS name for all members
      * }</pre>
      *
-     * @param addresses 1 to 64 of the form {@code host:port}, separately or with commas. The form
-     *     {@code name=host:port} of {@link Sinkron.Builder#members(String)} is also accepted, and the name is ignored
+     * @param addresses 1 to 64 addresses of the form {@code host:port}, as separate arguments or separated by commas.
+     *     The form {@code name=host:port} of {@link Sinkron.Builder#members(String)} is also accepted, and the name is
+     *     ignored
      * @return this builder
-     * @throws IllegalArgumentException if there is none, or one is empty
+     * @throws IllegalArgumentException if there are no addresses or more than 64 distinct ones, or if an address is
+     *     empty or longer than 512 bytes
      */
     public B servers(String... addresses) {
         return servers(List.of(addresses));
@@ -68,9 +70,10 @@ public abstract class AbstractClientBuilder<B> {
     /**
      * Sets the members' addresses, as {@link #servers(String...)} does.
      *
-     * @param addresses 1 to 64 of the form {@code host:port}
+     * @param addresses 1 to 64 addresses of the form {@code host:port}
      * @return this builder
-     * @throws IllegalArgumentException if there is none, or one is empty
+     * @throws IllegalArgumentException if there are no addresses or more than 64 distinct ones, or if an address is
+     *     empty or longer than 512 bytes
      */
     public B servers(Collection<String> addresses) {
         List<String> all = addresses.stream()
@@ -99,8 +102,8 @@ public abstract class AbstractClientBuilder<B> {
     /**
      * Sets the name that identifies this client in session listings, deadlock reports and logs. Any number of clients
      * may have the same name: {@link io.sinkron.cluster.ClusterService#self} consists of the name's last 47 characters,
-     * a dot, and a random part. A client with restricted rights first appends its service to the name. Default {@code
-     * client}.
+     * a dot, and a random part. A client with restricted rights appends {@code ._} and its service's name before the
+     * name is shortened. Default {@code client}.
      *
      * @param name 1 to 64 letters, digits, {@code .}, {@code _} and {@code -}
      * @return this builder
@@ -115,7 +118,7 @@ public abstract class AbstractClientBuilder<B> {
      * on a port. The default is {@code NettyTransport.create()}, which has no TLS, and needs
      * {@code sinkron-transport-netty}.
      *
-     * @param carrier owned and closed by the client
+     * @param carrier the transport, which the client then owns and closes
      * @return this builder
      */
     public B transport(Transport carrier) {
@@ -126,7 +129,7 @@ public abstract class AbstractClientBuilder<B> {
     /**
      * Sets the executor that runs the application's code, as in {@link Sinkron.Builder#callbacks}.
      *
-     * @param executor may run tasks in any order
+     * @param executor the executor, which may run tasks in any order
      * @return this builder
      */
     public B callbacks(Executor executor) {
@@ -150,8 +153,8 @@ public abstract class AbstractClientBuilder<B> {
     /**
      * Limits the copies that all caches together keep at this client, as in {@link Sinkron.Builder#cacheCapacity}.
      *
-     * @param entries 1 to 2^30
-     * @param bytes of keys and values, from 64 KiB
+     * @param entries the maximum number of copies, 1 to 2^30
+     * @param bytes the maximum total size of their keys and values, at least 64 KiB
      * @return this builder
      * @throws IllegalArgumentException if a bound is out of its range
      */
@@ -161,7 +164,8 @@ public abstract class AbstractClientBuilder<B> {
     }
 
     /**
-     * Lets caches of this client serve stale values while it is cut off, as in {@link Sinkron.Builder#partitionPolicy}.
+     * Sets whether this client's caches serve stale values while it is cut off from the cluster, as in
+     * {@link Sinkron.Builder#partitionPolicy}.
      *
      * @param policy whether reads are refused or get stale values
      * @return this builder
@@ -175,7 +179,7 @@ public abstract class AbstractClientBuilder<B> {
      * Limits the size of one request to the cluster. Set it only if the members don't use the default
      * {@link Sinkron.Builder#maxCommandBytes}.
      *
-     * @param bytes the members' value
+     * @param bytes the limit that the members are configured with
      * @return this builder
      * @throws IllegalArgumentException if the bound is out of its range
      */

@@ -8,7 +8,7 @@ import org.jspecify.annotations.NullMarked;
  * The validity period of a TLS certificate on which a node depends. The node reports a {@linkplain Finding finding}
  * during the last 30 days of that period, or during its last third if that is shorter. Immutable.
  *
- * @param use the connections that need it, such as {@code transport} or {@code redis}
+ * @param use the kind of connection that needs the certificate, such as {@code transport} or {@code redis}
  * @param isAuthority whether it signs other certificates
  * @param subject its distinguished name
  * @param notAfter the last moment at which it is valid
@@ -18,9 +18,9 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public record CertificateExpiry(String use, boolean isAuthority, String subject, Instant notAfter, Instant notBefore) {
     /**
-     * Rejects missing parts.
+     * Checks that no component is null.
      *
-     * @param use the connections that need it
+     * @param use the kind of connection that needs the certificate
      * @param isAuthority whether it signs other certificates
      * @param subject its distinguished name
      * @param notAfter the last moment at which it is valid
@@ -36,7 +36,7 @@ public record CertificateExpiry(String use, boolean isAuthority, String subject,
     /**
      * Describes a certificate whose start of validity is unknown. A node reports it during its last 30 days.
      *
-     * @param use the connections that need it
+     * @param use the kind of connection that needs the certificate
      * @param isAuthority whether it signs other certificates
      * @param subject its distinguished name
      * @param notAfter the last moment at which it is valid

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Saves the replicated state of a running cluster to a directory, and makes a new cluster of it.
+ * Saves the replicated state of a running cluster to a directory, and restores such a backup as a new cluster.
  *
  * <pre>{@code
  * ClusterBackup.save(node.cluster(), Path.of("/backup/monday"));
@@ -34,9 +34,9 @@ public final class ClusterBackup {
     private ClusterBackup() {}
 
     /**
-     * Makes a backup and saves it, for a restored node with the name {@value #NODE}.
+     * Takes a backup and saves it to a directory. A node restored from it is named {@value #NODE} by default.
      *
-     * @param cluster the cluster, at any member
+     * @param cluster the cluster service of any member
      * @param directory must be empty, or not exist
      * @return the index of the last log entry in the backup
      * @throws IOException if the directory isn't empty or can't be written; a partial backup is deleted
@@ -69,7 +69,7 @@ public final class ClusterBackup {
      * Turns a saved backup into the data directory of a new cluster with one node. Start that node with the old
      * cluster's name, then add nodes with empty directories.
      *
-     * @param directory the backup; copy it first to keep it
+     * @param directory the saved backup, which is converted in place; copy it first if you want to keep it
      * @return the node's name, and where its log ends
      * @throws IOException if the directory holds no backup, is damaged or is in use
      */
@@ -86,12 +86,14 @@ public final class ClusterBackup {
      * ClusterBackup.restore(directory, "n1", Map.of("n1", "10.0.0.1:7401", "n2", "10.0.0.2:7401", "n3", "10.0.0.3:7401"));
      * }</pre>
      *
-     * @param directory the backup; copy it first to keep it
+     * @param directory the saved backup, which is converted in place; copy it first if you want to keep it
      * @param node the name of the node that gets the directory
-     * @param peers the names and addresses of all voters, as for {@link Sinkron.Builder#members(Map)}; empty for the node alone
+     * @param peers the names and addresses of all voters, as for {@link Sinkron.Builder#members(Map)}; empty for a
+     *     single-node cluster
      * @return the node's name, and where its log ends
      * @throws IOException if the directory holds no backup, is damaged or is in use
-     * @throws IllegalArgumentException if a name is invalid, the peers lack the node, or there are more than 7
+     * @throws IllegalArgumentException if a name is invalid, or if {@code peers} is not empty and lacks {@code node} or
+     *     has more than 7 entries
      */
     public static ClusterRecovery.Plan restore(Path directory, String node, Map<String, String> peers)
             throws IOException {

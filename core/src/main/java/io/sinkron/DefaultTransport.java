@@ -9,7 +9,7 @@ import org.jspecify.annotations.NullMarked;
 /** Creates the Netty transport for a member or client that was given addresses but no transport. */
 @NullMarked
 final class DefaultTransport {
-    /** Completes an error message about a missing transport. */
+    /** The advice at the end of an error message about a missing transport. */
     static final String ADVICE = "add sinkron-transport-netty to the class path (a module must also require"
             + " io.sinkron.transport.netty), or call transport(…)";
 

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Something that is wrong at a node, or is about to be. A node lists a finding for as long as the problem lasts, or for
+ * A current or impending problem at a node. A node lists a finding for as long as the problem lasts, or for
  * a limited time after a single event. Readiness, the log, the metrics and the dashboard all come from that list.
  * Immutable.
  *
@@ -18,14 +18,14 @@ import org.jspecify.annotations.NullMarked;
  * }
  * }</pre>
  *
- * <p>Programs compare the code, because the texts may change in any release. {@link FindingCode} has Sinkron's own
- * codes. A node lists at most one finding with the same code and subject.
+ * <p>Programs should identify a finding by its code, because the texts may change in any release. {@link FindingCode}
+ * has Sinkron's own codes. A node lists at most one finding with the same code and subject.
  *
  * @param code the kind of the finding: up to 64 lower-case letters, digits and hyphens. It never changes its meaning
  * @param severity how bad it is
  * @param services the services that it concerns; at least one
- * @param subject the thing that it is about, such as a queue's name; empty if the code says all
- * @param message what is wrong, with the values: one sentence without its final period
+ * @param subject the thing that it is about, such as a queue's name; empty if there is no specific subject
+ * @param message what is wrong, including the relevant names and numbers, as one sentence without a final period
  * @param action what an operator should do, in whole sentences
  * @see io.sinkron.cluster.ClusterService#findings
  */
@@ -35,7 +35,7 @@ public record Finding(
     private static final Pattern CODE = Pattern.compile("[a-z0-9-]{1,64}");
 
     /**
-     * Checks the parts, and makes an immutable copy of the services.
+     * Validates the components, and makes an immutable copy of the services.
      *
      * @param code the kind of the finding
      * @param severity how bad it is
@@ -43,7 +43,8 @@ public record Finding(
      * @param subject the thing that it is about, or empty
      * @param message what is wrong
      * @param action what an operator should do
-     * @throws IllegalArgumentException if the code has another form, or there is no service
+     * @throws IllegalArgumentException if the code is not 1 to 64 lower-case letters, digits and hyphens, or if
+     *     {@code services} is empty
      */
     public Finding {
         Objects.requireNonNull(severity, "severity");
@@ -89,7 +90,7 @@ public record Finding(
     }
 
     /**
-     * {@return the same finding with other advice}
+     * {@return a copy of this finding with the given action instead}
      *
      * @param other what an operator should do, in whole sentences
      */
@@ -97,7 +98,7 @@ public record Finding(
         return new Finding(code, severity, services, subject, message, other);
     }
 
-    /** {@return the code, the message and the action, for people} */
+    /** {@return the code, the message and the action as human-readable text} */
     @Override
     public String toString() {
         return "[" + code + "] " + message + ". " + action;

@@ -3,8 +3,8 @@ package io.sinkron.cluster;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The size of one cache in main memory, which is the replicated state or an external store. Writes of the last second
- * may be missing. Immutable.
+ * The size of one cache in the cluster's shared store, which is either the replicated state or an external store.
+ * Writes of the last second may be missing. Immutable.
  *
  * <pre>{@code
  * for (CacheUse cache : node.cluster().status().state().caches()) {

@@ -12,7 +12,10 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record ConnectedClient(NodeId id, String address) {
-    /** {@return its id without the random part, which is normally the name that its application gave it} */
+    /**
+     * {@return the client's id without the random part; the result is normally the name that the application
+     * configured}
+     */
     public String name() {
         int dot = id.value().lastIndexOf('.');
         return dot < 0 ? id.value() : id.value().substring(0, dot);

@@ -23,13 +23,13 @@ import org.jspecify.annotations.NullMarked;
  * @param messages messages in any state. Consume them, or purge their queue
  * @param queues the queues themselves, without their contents. Drop those that are not needed
  * @param deduplicationIds the ids of sent and moved messages. Shorten the queue's
- *     {@linkplain io.sinkron.queue.QueueSettings#deduplicationWindow window}, or drop it
+ *     {@linkplain io.sinkron.queue.QueueSettings#deduplicationWindow window}, or drop the queue
  * @param idempotencyKeys the keys of sends, with their answers. They are kept for 24 hours, or until their queue is
  *     dropped
  * @param caches the keys and values of all caches. Remove entries, or destroy a cache
- * @param locks sessions, holds and waits
+ * @param locks sessions, held locks and waiting lock requests
  * @param answers answers that are kept until their callers have them, so that a repeated request takes effect once
- * @param largestQueues up to {@value #LARGEST} queues with all that they keep, the largest first
+ * @param largestQueues up to {@value #LARGEST} queues, each with the total size of its data, the largest first
  * @param largestCaches up to {@value #LARGEST} caches, the largest first; the unnamed cache has the empty name
  * @param forgottenEarly how many deduplication ids and idempotency keys the cluster has forgotten before their time,
  *     because together they may take only a third of the budget
@@ -60,19 +60,19 @@ public record StateContents(
     private static final int MEBIBYTE = 1 << 20;
 
     /**
-     * Makes immutable copies.
+     * Makes immutable copies of the two lists.
      *
      * @param messages the bytes of messages
      * @param queues the bytes of the queues themselves
      * @param deduplicationIds the bytes of deduplication ids
      * @param idempotencyKeys the bytes of the idempotency keys of sends
      * @param caches the bytes of caches
-     * @param locks the bytes of sessions, holds and waits
+     * @param locks the bytes of sessions, held locks and waiting lock requests
      * @param answers the bytes of remembered answers
      * @param largestQueues the largest queues
      * @param largestCaches the largest caches
      * @param forgottenEarly the number of ids and keys that were forgotten before their time
-     * @param ticks the bytes of the last ticks of jobs
+     * @param ticks the bytes of the records of each job's last run
      */
     public StateContents {
         largestQueues = List.copyOf(largestQueues);
@@ -87,7 +87,7 @@ public record StateContents(
      * @param deduplicationIds the bytes of deduplication ids
      * @param idempotencyKeys the bytes of the idempotency keys of sends
      * @param caches the bytes of caches
-     * @param locks the bytes of sessions, holds and waits
+     * @param locks the bytes of sessions, held locks and waiting lock requests
      * @param answers the bytes of remembered answers
      * @param largestQueues the largest queues
      * @param largestCaches the largest caches

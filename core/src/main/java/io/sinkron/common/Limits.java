@@ -14,7 +14,7 @@ public final class Limits {
     /** The longest name of a lock or queue, and the longest id of a session. */
     public static final int MAX_NAME_BYTES = 512;
 
-    /** The longest name of a lock owner, and the longest label. */
+    /** The maximum length of a lock owner's name, and of a descriptive label, in bytes of UTF-8. */
     public static final int MAX_LABEL_BYTES = 128;
 
     /** The longest idempotency key. */
@@ -42,7 +42,7 @@ public final class Limits {
     /** The longest election timeout. */
     public static final long MAX_ELECTION_MILLIS = 3_600_000;
 
-    /** The most past events that a node keeps. */
+    /** The maximum number of recent events that a node keeps. */
     public static final int MAX_RECENT_EVENTS = 500;
 
     // Locks
@@ -84,10 +84,10 @@ public final class Limits {
     /** The longest value of a header. */
     public static final int MAX_HEADER_VALUE_BYTES = 1_024;
 
-    /** The longest group, deduplication id, or key of {@code sendLatest}. */
+    /** The maximum length of a message's group name, deduplication id or {@code sendLatest} key, in bytes of UTF-8. */
     public static final int MAX_ID_BYTES = 128;
 
-    /** The longest reason of a failed delivery. */
+    /** The maximum length of the text that explains why a delivery failed, in bytes of UTF-8. */
     public static final int MAX_REASON_BYTES = 1_024;
 
     /**
@@ -98,7 +98,7 @@ public final class Limits {
     /** The highest priority of a message. */
     public static final int MAX_PRIORITY = 9;
 
-    /** The longest wait of a receive. */
+    /** The maximum time that a receive call may wait for messages. */
     public static final long MAX_RECEIVE_WAIT_MILLIS = 30_000;
 
     /** The greatest {@code maxDeliveries} of a queue. */

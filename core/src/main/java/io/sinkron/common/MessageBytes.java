@@ -20,7 +20,7 @@ public final class MessageBytes {
 
     private MessageBytes() {}
 
-    /** Returns the size that a message with this body, headers and group counts as. */
+    /** Returns the number of bytes that a message with these parts counts towards its queue's size limit. */
     public static long of(Bytes body, Map<String, String> headers, Optional<String> group) {
         long bytes = OVERHEAD + withLength(body.size()) + (group.isPresent() ? 1 + length(group.get()) : 0);
         for (Map.Entry<String, String> header : headers.entrySet()) {

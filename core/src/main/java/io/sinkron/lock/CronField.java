@@ -92,7 +92,7 @@ enum CronField {
                         + ", lists (a,b), ranges (a-b) and steps (*/n, a-b/n), and not ?, L, W or #");
     }
 
-    /** Returns the exception for a wrong field of this kind. */
+    /** Returns an exception that quotes this field's invalid text, followed by the rule that it breaks. */
     IllegalArgumentException refused(String field, String rule) {
         return Arguments.bad("line", "the cron line's " + label + " is '" + field + "', " + rule);
     }

@@ -30,9 +30,9 @@ public interface JobAdministration {
     /**
      * Lists the recorded jobs, in the order of their names' bytes.
      *
-     * @param prefix how the names begin; empty for all jobs
+     * @param prefix the prefix of the job names to list; empty for all jobs
      * @param after the name after which the page begins; empty for the first page
-     * @param limit the most jobs of the page, 1 to 1,000
+     * @param limit the maximum number of jobs on the page, 1 to 1,000
      * @return a page of jobs
      */
     JobPage list(String prefix, String after, int limit);
@@ -40,9 +40,9 @@ public interface JobAdministration {
     /**
      * Asynchronous {@link #list}.
      *
-     * @param prefix how the names begin; empty for all jobs
+     * @param prefix the prefix of the job names to list; empty for all jobs
      * @param after the name after which the page begins; empty for the first page
-     * @param limit the most jobs of the page, 1 to 1,000
+     * @param limit the maximum number of jobs on the page, 1 to 1,000
      * @param isStale whether to read this member's copy, which needs no quorum but may lag behind
      * @param options how the call is made
      * @return a future of the blocking form's result
@@ -77,6 +77,7 @@ public interface JobAdministration {
      * @param name the job's name
      * @return its new status
      * @throws NoSuchJobException if the name has neither a record nor a last tick
+     * @throws JobStateException if the job has no record and there is no room for one
      */
     JobStatus pause(String name);
 
@@ -109,8 +110,8 @@ public interface JobAdministration {
     CompletableFuture<JobStatus> resumeAsync(String name, CallOptions options);
 
     /**
-     * Asks the job's instances to run its latest tick again, <em>even if the job otherwise runs at most once</em>. The run
-     * follows the job's usual rules for its lock and for retries.
+     * Asks the job's instances to run its latest tick again, <em>even if the job otherwise runs at most once</em>. The
+     * run follows the job's usual rules for its lock and for retries.
      *
      * <p>This method doesn't wait for the run; watch {@link JobStatus#lastRun}. An instance notices the request within
      * five seconds, or later if it has more than 250 jobs. The request expires after a minute. Releases before 0.7.0
@@ -119,7 +120,8 @@ public interface JobAdministration {
      * @param name the job's name
      * @return its new status
      * @throws NoSuchJobException if the name has neither a record nor a last tick
-     * @throws JobStateException if the job is paused, is running, has never run, or was requested in the last minute
+     * @throws JobStateException if the job is paused, is running or has never run, if a rerun was already requested in
+     *     the last minute, or if the job has no record and there is no room for one
      */
     JobStatus run(String name);
 
@@ -160,7 +162,7 @@ public interface JobAdministration {
      */
     record JobPage(List<JobStatus> jobs, String next) {
         /**
-         * Takes an immutable copy.
+         * Makes an immutable copy of the list of jobs.
          *
          * @param jobs the jobs, in the order of their names
          * @param next the name after which the next page begins; empty if this is the last page

@@ -6,10 +6,11 @@ import org.jspecify.annotations.NullMarked;
 /**
  * One attempt of a scheduled job, as reported by the process that ran it. Immutable.
  *
- * @param tick the time for which the job ran, in milliseconds since 1970
+ * @param tick the scheduled time of the run, in milliseconds since 1970
  * @param fencingToken the token of the job's lock; a later run has a greater one
  * @param node the name of the member or client that ran the job
- * @param host the environment variable {@code HOSTNAME} of that process, which names a pod; empty if it is not set
+ * @param host the environment variable {@code HOSTNAME} of that process, which is the pod's name in Kubernetes; empty
+ *     if it is not set
  * @param beganMillis when the run started, in milliseconds since 1970 on that machine's clock
  * @param durationMillis how long the run took; empty if it is running or lost
  * @param outcome how the run ended
@@ -36,7 +37,10 @@ public record JobRun(
         FAILED,
         /** A shutdown ended the job before it was done. */
         STOPPED,
-        /** The run lost its lock without reporting an end, usually because its process died. A late report corrects this. */
+        /**
+         * The run lost its lock without reporting an end, usually because its process died. If the report arrives
+         * later, its outcome replaces this one.
+         */
         LOST
     }
 }

@@ -10,7 +10,7 @@ public final class JobStateException extends SinkronException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * Creates the exception of a refusal, whose text becomes the message.
+     * Creates an exception whose message is the text of the given refusal.
      *
      * @param refusal the reason and its details
      */

@@ -22,7 +22,7 @@ import org.jspecify.annotations.NullMarked;
  * @param nextDueMillis the next tick that an instance has announced; empty if there is none. For a {@code fixedRate} or
  *     {@code fixedDelay} it is the start of the next interval, and Spring may call the job later
  * @param runRequestedMillis when a {@linkplain JobAdministration#run rerun} was requested, in cluster time; empty once
- *     it has started or the request has expired
+ *     the rerun has started, the request has expired or the job has been paused
  * @param lastRun the latest run; empty if there is none, or if it was not reported because an older release or a direct
  *     call of {@code runOnce} made it. While this is empty, {@code isFailing} is false
  * @param lastSuccess the latest run that succeeded

@@ -27,7 +27,7 @@ public interface JobTimer extends AutoCloseable {
          * Does the work for one scheduled time, on a thread of the timer's own. It may block without delaying other
          * jobs. Set an MDC or other thread-local values here.
          *
-         * @param due the time of the schedule for which the job runs; the same in every process
+         * @param due the scheduled time of this run; the same in every process
          * @param lock the job's lock, for its fencing token, {@link LockHandle#isValid} and
          *     {@link LockHandle#isStopRequested}; the job must not close it
          * @throws Exception if the job fails; the failure is logged, and the timer keeps running

@@ -42,7 +42,9 @@ public final class Log {
         return new Log(LoggerFactory.getLogger(name), false);
     }
 
-    /** Returns a log of the same name that passes its lines to the {@link LogWriter} on every thread. */
+    /**
+     * Returns a log of the same name that always passes its lines to the {@link LogWriter}, whichever thread logs them.
+     */
     public Log deferred() {
         return new Log(logger, true);
     }

@@ -14,7 +14,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The thread runs for as long as any node does, because it could not be started at the process's limit on threads,
  * which is when a node has much to report. While it runs, a shutdown hook gives it time to write the waiting lines.
- * Neither outlives the nodes, so they don't keep an undeployed application's class loader. Thread-safe.
+ * The thread and the hook go away shortly after the last node stops, so they don't retain an undeployed application's
+ * class loader. Thread-safe.
  */
 @NullMarked
 public final class LogWriter {
@@ -24,7 +25,7 @@ public final class LogWriter {
     /** Further room for errors, so that a flood of warnings can't displace the reason why a node has stopped. */
     private static final int ERROR_RESERVE = 256;
 
-    /** The thread ends if {@link #keepAlive} isn't called for this long. */
+    /** The thread ends if no lines are waiting and {@link #keepAlive} isn't called for this long. */
     private static final long IDLE_MILLIS = 2_000;
 
     /** The longest time by which a blocked backend delays the exit of the process. */

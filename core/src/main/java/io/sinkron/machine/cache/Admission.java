@@ -80,7 +80,10 @@ final class Admission {
 
         long savedBytes;
 
-        /** The size of the last written value. It is the estimate for updates whose value isn't known yet. */
+        /**
+         * The stored size of the last written entry, including its key. It is the estimate for updates whose value
+         * isn't known yet.
+         */
         long lastBytes;
 
         /** The part of {@link #savedBytes} that was saved before the current survey began. */
@@ -90,7 +93,7 @@ final class Admission {
         Timers.@Nullable Timer<Runnable> timer;
     }
 
-    /** The writes of one key, of which {@code last} is the furthest back in the account's queue. */
+    /** The delayed writes of one key, of which {@code last} is the furthest back in the account's queue. */
     private record Delayed(Account account, Set<PendingCall> writes, PendingCall last) {}
 
     /** The room reserved for the value that an update's function has not returned yet. */

@@ -60,7 +60,7 @@ final class ChangeGaps {
         }
     }
 
-    /** @param missed is run for each gap */
+    /** @param missed the callback that reports a gap */
     ChangeGaps(Context context, Runnable missed) {
         this.context = context;
         this.missed = missed;

@@ -16,8 +16,8 @@ final class Charge {
     long stored;
 
     /**
-     * Whether the line was written again while its last value was being saved. Such a line may always have an unsaved
-     * value, so it doesn't count towards the soft limit of {@link UnsavedBytes}.
+     * Whether the line was written again while its previous value was being saved. Such a line might never be without
+     * an unsaved value, so it doesn't count towards the soft limit of {@link UnsavedBytes}.
      */
     boolean isHot;
 
