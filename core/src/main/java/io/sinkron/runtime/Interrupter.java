@@ -47,7 +47,10 @@ public final class Interrupter {
         this(platform, Thread.currentThread());
     }
 
-    /** Creates the interrupter of a thread's task. If that is the thread's last task, {@link #end} is optional. */
+    /**
+     * Creates an interrupter for the task that runs on the given thread. If the thread exits after that task, calling
+     * {@link #end} is optional.
+     */
     public Interrupter(Platform platform, Thread thread) {
         this.platform = platform;
         this.thread = thread;

@@ -64,7 +64,7 @@ final class LogReader implements Runnable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (Throwable e) {
-            // The interrupt of stop() aborts a read, which is no failure of the disk.
+            // stop() interrupts the current read. Don't report the resulting exception as a disk failure.
             if (!isStopped) {
                 failed.accept(e);
             }

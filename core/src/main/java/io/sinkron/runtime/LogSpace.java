@@ -79,9 +79,9 @@ public sealed interface LogSpace {
     /** A log in the files of a data directory, on a volume with {@code spaceBytes} of space. */
     record OfDirectory(Path directory, long spaceBytes, FileLogOptions files) implements LogSpace {
         /**
-         * The limit on how many incarnations a start skips. An <em>incarnation</em> is the number that identifies one
-         * start of a node. Each start skips a random amount, so that nodes started from two copies of a directory are
-         * unlikely to get the same number and be mistaken for one process.
+         * The exclusive upper bound of the random amount that is added to the node's <em>incarnation</em>, the number
+         * that identifies one start of a node. The amount is added on a restart, so that nodes started from two copies
+         * of a directory are unlikely to get the same number and be mistaken for one process.
          */
         private static final int MOST_SKIPPED_STARTS = 16_384;
 

@@ -27,7 +27,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public interface Port {
     /**
-     * The answer to an acquire or a downgrade that was granted.
+     * The answer to a successful request to acquire or downgrade a lock.
      *
      * @param id the id of the granted command; a release that names this id releases exactly this grant
      */
@@ -71,6 +71,9 @@ public interface Port {
     /** Records how long a lock of this process was held. */
     void lockWasHeld(long nanos);
 
-    /** Returns a future that completes when the node has stopped; it fails with the reason if the node had to stop. */
+    /**
+     * Returns a future that completes when the node has stopped; if a failure stopped the node, the future fails with
+     * it.
+     */
     CompletableFuture<Void> whenStopped();
 }

@@ -6,9 +6,9 @@ import java.util.WeakHashMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The threads on which a node's caches run application code when they don't use the application's executor. Each cache
- * uses them through {@link Share}s, which limit how many of its tasks run at once. The number of threads therefore
- * depends on the running tasks, and not on the number of open caches. Thread-safe.
+ * The threads on which a node's caches run application code if the application has supplied no executor, or if its
+ * executor is too busy. Each cache uses them through {@link Share}s, which limit how many of its tasks run at once. The
+ * number of threads therefore depends on the running tasks, and not on the number of open caches. Thread-safe.
  */
 @NullMarked
 final class SharedThreads {

@@ -10,8 +10,9 @@ import org.jspecify.annotations.NullMarked;
  * <em>query</em> is a task such as a cache loader. {@link Callbacks} moves it to a <em>spare</em> thread when the
  * application's executor is too busy to start it. Each cache has its own {@link Share} of spare threads.
  *
- * <p>While several shares compete, they get a turn to start a query only if they have fewer than {@link #places}
- * queries in total. A share without competitors is limited only by its own size. Thread-safe.
+ * <p>While several shares compete, a share gets a <em>turn</em> (permission to start a query) only if all of them
+ * together have fewer than {@link #places} queries. A share without competitors is limited only by its own size.
+ * Thread-safe.
  */
 @NullMarked
 final class SpareTurns {

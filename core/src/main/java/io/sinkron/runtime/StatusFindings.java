@@ -155,8 +155,8 @@ public final class StatusFindings {
             }
         }
         List<NodeId> voters = status.group().votingNodes();
-        // A client still counts as ready while it switches to another member, but it doesn't know meanwhile how many
-        // failures the cluster tolerates.
+        // Skip the next finding while a client switches to another member. The client's lease is still valid then, but
+        // the client doesn't know how many failures the cluster tolerates.
         boolean isMoving =
                 status.memberState() == MemberState.CLIENT && status.heard().isEmpty();
         if (voters.size() > 1 && status.leader().isPresent() && !isMoving && status.tolerableFailures() == 0) {

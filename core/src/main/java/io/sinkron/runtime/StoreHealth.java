@@ -58,7 +58,7 @@ final class StoreHealth {
      * Returns the findings for this service.
      *
      * @param own the findings that the store itself reports
-     * @param refusal why the store has not accepted this cluster, or empty if it hasn't refused
+     * @param refusal why the check that the store belongs to this cluster has failed; empty if it hasn't failed
      */
     synchronized List<Finding> findings(List<Finding> own, String refusal, long now) {
         List<Finding> findings = new ArrayList<>(0);

@@ -29,7 +29,10 @@ final class ThreadStarts {
         attempt(step);
     }
 
-    /** Runs {@code first}. If that fails to start a thread, the step is scheduled as the retry. */
+    /**
+     * Runs {@code first}. If it fails to start a thread, schedules a retry, which runs {@link #step} instead of
+     * {@code first}.
+     */
     void attempt(Runnable first) {
         try {
             first.run();
@@ -39,8 +42,8 @@ final class ThreadStarts {
     }
 
     /**
-     * Handles an uncaught exception of a pool's worker by scheduling the step. A worker may start other workers, and
-     * dies if it can't, which could leave queued tasks without a thread.
+     * Handles an uncaught exception of a pool's worker by scheduling {@link #step}. A worker may start other workers,
+     * and dies if it can't, which could leave queued tasks without a thread.
      */
     void workerDied(Thread worker, Throwable failure) {
         retryLater();

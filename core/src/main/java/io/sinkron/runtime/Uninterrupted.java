@@ -13,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
 final class Uninterrupted {
     private Uninterrupted() {}
 
-    /** Waits for a limited time. Returns whether the condition has come true. */
+    /** An interruptible wait with a timeout. It returns true if the awaited event has occurred. */
     @FunctionalInterface
     private interface Wait {
         boolean upTo(long nanos) throws InterruptedException;

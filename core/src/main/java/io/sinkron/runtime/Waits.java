@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 public final class Waits {
     private Waits() {}
 
-    /** Returns and throws as {@link CompletableFuture#join} does. An interrupt doesn't end the wait, and stays set. */
+    /**
+     * Waits for the result like {@link CompletableFuture#join}. An interrupt doesn't end the wait, and the thread's
+     * interrupt flag is preserved.
+     */
     public static <T extends @Nullable Object> T join(CompletableFuture<T> future) {
         boolean isInterrupted = false;
         while (mustAwait(future)) {
@@ -35,7 +38,7 @@ public final class Waits {
         return future.join();
     }
 
-    /** Returns and throws as {@link CompletableFuture#get()} does. */
+    /** Waits for the result like {@link CompletableFuture#get()}, and throws the same exceptions. */
     public static <T extends @Nullable Object> T get(CompletableFuture<T> future)
             throws InterruptedException, ExecutionException {
         if (mustAwait(future)) {

@@ -12,8 +12,8 @@ final class WallClockWatch {
     private static final long BEGINS_MILLIS = Duration.ofMinutes(1).toMillis();
 
     /**
-     * The gap at which the finding ends. It is lower than {@link #BEGINS_MILLIS}, so that a gap near that limit doesn't
-     * make the finding come and go.
+     * The finding is cleared when the gap between the two clocks shrinks to this value. The value is lower than
+     * {@link #BEGINS_MILLIS}, so that a gap near that limit doesn't make the finding come and go.
      */
     private static final long ENDS_MILLIS = Duration.ofSeconds(50).toMillis();
 
@@ -25,7 +25,7 @@ final class WallClockWatch {
         offMillis = Math.abs(gap) > (offMillis == 0 ? BEGINS_MILLIS : ENDS_MILLIS) ? gap : 0;
     }
 
-    /** Returns the finding of the last comparison. */
+    /** Returns a finding if the clocks were too far apart at the last call of {@link #observe}. */
     Optional<Finding> finding() {
         long gap = offMillis;
         if (gap == 0) {

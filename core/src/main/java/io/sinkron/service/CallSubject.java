@@ -39,13 +39,13 @@ public final class CallSubject {
         this.name = name;
     }
 
-    /** Returns the subject of a request for a lock and a number of further locks. */
+    /** Returns the subject of a request for the lock named {@code first} and for {@code others} additional locks. */
     public static CallSubject locks(String first, int others) {
         return new CallSubject(
                 "request", () -> "lock '" + first + "'" + (others > 0 ? " and " + others + " more" : ""));
     }
 
-    /** Returns the subject of a send. */
+    /** Returns the subject of a call that sends messages to the given queue. */
     public static CallSubject send(String queue) {
         return named("send", "queue", queue);
     }

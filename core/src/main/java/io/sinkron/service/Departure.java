@@ -39,9 +39,9 @@ public final class Departure {
     }
 
     /**
-     * Makes this node a learner, within half of the patience.
+     * Makes this node a learner, and waits at most half of {@code patience} for that change.
      *
-     * @return the rest of the patience
+     * @return the unused part of {@code patience}
      */
     public Duration giveUpVote(Duration patience) {
         Arguments.millis("patience", patience, SHORTEST.toMillis(), LONGEST.toMillis());

@@ -45,7 +45,7 @@ import org.jspecify.annotations.NullMarked;
  * <ul>
  * <li>The leader searches in every new membership view, because a node may have stopped during a sweep, and at every
  *   new feature level.
- * <li>A node searches if it has too many concurrent sweeps, or if a sweep fails. It also searches an hour after a
+ * <li>A node searches if it has too many concurrent sweeps, or if a sweep fails. It also searches within an hour of a
  *   sweep, to find entries of an old generation that were written late.
  * <li>A member searches on behalf of a client, and when it loses a client that has ended a generation.
  * </ul>
@@ -57,8 +57,8 @@ final class CacheCollector {
     private static final Log LOG = Log.of(CacheCollector.class);
 
     /**
-     * The time between two checks for a due search, and between the two passes of a sweep. It is normally long enough
-     * for all nodes to write their modified entries back to main memory.
+     * The interval at which the collector checks whether a search is due, and the pause between a sweep's two passes.
+     * It is normally long enough for all nodes to write their modified entries back to main memory.
      */
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -148,7 +148,10 @@ final class CacheCollector {
         }
     }
 
-    /** Requests a search at each of the next two checks. The second one finds entries that were written back late. */
+    /**
+     * Requests two searches, which later runs of {@link #check} start one after the other. The second search finds
+     * entries that were written back late.
+     */
     synchronized void search() {
         searchesDue = 2;
     }

@@ -103,7 +103,7 @@ public final class CacheRepairs {
         });
     }
 
-    /** Empties a cache at one instant, and returns whether there is such a cache. */
+    /** Empties a cache atomically, and returns whether the cache exists. */
     public CompletableFuture<Boolean> invalidateAllAsync(String cache, CallOptions options) {
         return call(
                 options,

@@ -21,7 +21,7 @@ final class CacheThreads {
     /** The finding is resolved only after this long without a waiting task, so that bursts don't flood the log. */
     private static final long PERIOD_NANOS = Duration.ofSeconds(5).toNanos();
 
-    /** Runs the loader, also for refreshes. */
+    /** Runs the cache's loader for refreshes, and for loads that don't run on the caller's thread. */
     final Callbacks loads;
 
     final Callbacks writers;
@@ -99,7 +99,7 @@ final class CacheThreads {
         }
     }
 
-    /** Resolves the finding and stops reporting it. Tasks can still be run. */
+    /** Clears the finding {@code cache-threads-busy}, and stops reporting it. Tasks can still be run. */
     synchronized void close() {
         isClosed = true;
         resolve();

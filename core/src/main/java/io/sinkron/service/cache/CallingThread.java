@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs application code, such as a cache loader, on the thread that is blocked in the call that needs it. The code
  * therefore sees its caller's transaction, security context and locks. Code that is submitted after the thread has
- * stopped waiting runs on the <em>executor</em>, the given {@link Callbacks}, because other callers may need its result
- * too. Thread-safe.
+ * stopped waiting must still run, because other callers may need its result. It is passed to {@link #callbacks}, called
+ * the <em>executor</em> below. Thread-safe.
  */
 @NullMarked
 final class CallingThread {
