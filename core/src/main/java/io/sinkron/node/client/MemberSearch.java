@@ -72,12 +72,12 @@ final class MemberSearch {
     private final Map<Long, Attempt> attempts = new LinkedHashMap<>();
     private final ArrayDeque<String> untried = new ArrayDeque<>();
 
-    /** Why the last attempt at each address has failed. */
+    /** The reason for the most recent failure at each address. */
     private final TreeMap<String, String> failures = new TreeMap<>();
 
     /**
-     * True for an address that was last found silent ({@link #SILENT_NANOS}), and false if a connection to it has
-     * opened since. An address to which neither has happened has no entry.
+     * Set to true when an address is found silent ({@link #SILENT_NANOS}), and to false when a connection to it opens.
+     * An address to which neither has happened has no entry.
      */
     private final Map<String, Boolean> wasSilent = new HashMap<>();
 
@@ -147,8 +147,9 @@ final class MemberSearch {
     /**
      * Begins the next attempt if it is due.
      *
-     * @param last the addresses of the client's previous member, which are tried after other promising ones
-     * @param staggerNanos after how long the next address is tried as well
+     * @param last the addresses of the client's previous member, which are tried last, except that
+     *     {@linkplain #isDoubtful doubtful} addresses always come after all others
+     * @param staggerNanos how long to wait for an attempt before starting the next one in parallel
      */
     void search(ClientMessage.Status known, List<String> last, long staggerNanos, long now) {
         if (now - nextNanos < 0) {
@@ -203,7 +204,8 @@ final class MemberSearch {
     }
 
     /**
-     * Returns the random pause before the next round through all addresses. It doubles with each round, up to 0.8 s.
+     * Returns the random pause before the next round through all addresses. Its range doubles with each round, until it
+     * is 0.4 to 0.8 s.
      */
     private long pause() {
         long pause = FIRST_PAUSE_NANOS << Math.min(rounds, MAX_DOUBLINGS);
@@ -241,9 +243,9 @@ final class MemberSearch {
     }
 
     /**
-     * Sends a {@code Hello} on every open attempt. The client must have left its previous member first, so that its
-     * reads never go back in time. The new member is only sure to catch up with what was committed before the greeting,
-     * while the previous member could still show the client later commits.
+     * Sends a {@code Hello} on every open attempt that has not sent one yet. The client must have left its previous
+     * member first, so that its reads never go back in time. The new member is only sure to catch up with what was
+     * committed before the greeting, while the previous member could still show the client later commits.
      */
     void greet(long now) {
         attempts.replaceAll((connection, attempt) -> {
@@ -282,7 +284,7 @@ final class MemberSearch {
         rounds = 0;
     }
 
-    /** Begins a search after this pause. */
+    /** Schedules the first attempt of a search for {@code pauseNanos} from now. */
     void begin(long pauseNanos, long now) {
         nextNanos = now + pauseNanos;
     }

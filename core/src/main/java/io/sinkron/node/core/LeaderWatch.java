@@ -115,9 +115,9 @@ final class LeaderWatch {
     }
 
     /**
-     * Speeds up the start of a single-member cluster by sending its lease requests immediately. The member needs one
-     * request to join the view (the list of serving members) and a second to get its lease. If each waited for the
-     * renewal timer, every test that starts a node would be delayed.
+     * Speeds up the start of a single-member cluster by sending the member's lease requests immediately. The member
+     * needs one request to join the view (the list of serving members) and a second to get its lease. If each waited
+     * for the renewal timer, every test that starts a node would be delayed.
      */
     private void askForLeaseIfAlone(boolean wasOnDuty, long now) {
         long epoch = applier.state().view().active().epoch();

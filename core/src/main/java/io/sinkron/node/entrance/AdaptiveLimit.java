@@ -4,8 +4,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Computes how many calls of one kind may be <em>in flight</em> (started but not yet answered), from the rate and
- * latency of their answers. {@link Entrance} makes further calls wait. A <em>backlog</em> is a pile of open calls,
- * which are those waiting or in flight. There are three states:
+ * latency of their answers. {@link Entrance} makes further calls wait. A call is <em>open</em> while it is waiting or
+ * in flight, and a <em>backlog</em> is a buildup of open calls. There are three states:
  *
  * <ol>
  * <li><b>Unlimited</b>, while answers are prompt or the open calls can be served well within a timeout. Cache writes
@@ -47,8 +47,8 @@ final class AdaptiveLimit {
     private static final int PERIODS_IN_FLIGHT = 3;
 
     /**
-     * The factor by which past measurements fade with each period. The peak number and rate of answers fade by
-     * {@link #SLOW_DECAY} instead, unless calls are being shed.
+     * The factor by which {@link #recentServed} and {@link #recentNanos} fade with each period. The peak number and
+     * rate of answers fade by this factor while calls are being shed, and otherwise by {@link #SLOW_DECAY}.
      */
     private static final double DECAY = 0.8;
 
@@ -63,8 +63,8 @@ final class AdaptiveLimit {
 
     /**
      * The time that a waiting call needs to have left to avoid being shed, in multiples of {@link #peakFlightNanos}. It
-     * is normally 2: one for the call and one as a reserve. For a cache read it is 4, because a load or a write may
-     * follow.
+     * is normally 2: one for the call and one as a reserve. For a cache read or lookup it is 4, because a load or a
+     * write may follow. {@link #sheds} adds one period, caps the result, and has a separate rule for acquires.
      */
     private final int flights;
 
@@ -127,8 +127,8 @@ final class AdaptiveLimit {
     void timedOut(long timeoutNanos, long begunNanos, int open, boolean isCrowded, long now) {
         ended(begunNanos, now);
         boolean isSilent = now - servedNanos > 2 * HORIZON_NANOS;
-        // Answers are late if they take over a quarter of the timeout. For a short timeout, they must also take over
-        // twice the usual latency, because shedding can't make answers faster than usual.
+        // Answers are late if they take over a quarter of the call's timeout and over twice the usual latency (shedding
+        // can't make them faster than usual). Over a quarter of the default timeout is always late.
         boolean isLate =
                 4 * latencyNanos > Math.min((double) HORIZON_NANOS, Math.max((double) timeoutNanos, 8 * usualNanos));
         if (open >= MIN_BACKLOG && (isSilent || isCrowded || isLate)) {
@@ -179,9 +179,10 @@ final class AdaptiveLimit {
         // Acquires stay limited as long as any are waiting. Nothing else throttles them on their way to the log, so the
         // rest of a backlog must not start all at once.
         if (isLate && (isBacklog || (hasWaiting && isOfAcquires))) {
-            // Allow only as many periods' worth of calls as fit into the timeout. On a saturated link, a higher limit
-            // makes batches and periods longer, so 'busy' calls could take longer than the timeout. The bound is no
-            // tighter than this because a slow disk needs large batches: its writes take equally long at any size.
+            // Allow only as many periods' worth of calls as fit into the timeout (at least the default one). On a
+            // saturated link, a higher limit makes batches and periods longer, so 'busy' calls could take longer than
+            // the timeout. The bound is no tighter than this because a slow disk needs large batches: its writes take
+            // equally long at any size.
             double periodsInTime = (double) Math.max(timeoutNanos, HORIZON_NANOS) / (double) lastPeriodNanos;
             return HEADROOM + (int) Math.min(busy, Math.max(1, periodsInTime) * peakServed);
         }
@@ -223,7 +224,7 @@ final class AdaptiveLimit {
         failedNanos = now;
     }
 
-    /** Whether the cluster has answered none of these calls for about one default timeout. */
+    /** Whether the cluster has answered none of the calls under this limit for about one default timeout. */
     boolean isStalled(long now) {
         return now - servedNanos >= HORIZON_NANOS - PERIOD_NANOS;
     }

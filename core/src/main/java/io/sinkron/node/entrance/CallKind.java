@@ -19,8 +19,8 @@ public enum CallKind {
     READ("cache reads"),
     WRITE("cache writes"),
     /**
-     * A read of a cache's generation, the number that changes when the cache is cleared. Writes need it too, so it must
-     * not wait behind a flood of other reads.
+     * A read of a cache's generation, the number that changes when the cache is cleared. Writes also need the
+     * generation, so these reads must not wait behind a flood of ordinary reads.
      */
     LOOKUP("cache lookups"),
     /**
@@ -71,8 +71,8 @@ public enum CallKind {
     }
 
     /**
-     * Whether a call is a step of the load that follows a cache miss. Such a call never waits, but counts as a read in
-     * flight.
+     * Whether a call is a step of the load that follows a cache miss. Admission control never delays such a call, but
+     * it counts as a read in flight.
      */
     static boolean isOfLoad(Call call) {
         return call instanceof Call.Cache to

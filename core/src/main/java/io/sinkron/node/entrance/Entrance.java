@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class Entrance implements Outputs.Progress {
-    /** When a backlog has this many bytes in flight, its further calls wait even if its limit allows more. */
+    /** When a backlog has this many bytes in flight, its further calls normally wait, even if its limit allows more. */
     private static final long MAX_FLYING_BYTES = 16 << 20;
 
     /**
@@ -93,8 +93,8 @@ public final class Entrance implements Outputs.Progress {
     private static final int SPARE_PLACES = 128;
 
     /**
-     * Limits one queue's share of the places. A queue may have up to this many sends in flight for each place that is
-     * still free. The places that {@link #SPARE_PLACES} reserves don't count as free.
+     * Limits one queue's share of the places. A queue may start another send while it has fewer than this many in
+     * flight for each place that is still free. The places that {@link #SPARE_PLACES} reserves don't count as free.
      */
     private static final int SHARE_OF_FREE = 15;
 
@@ -116,8 +116,8 @@ public final class Entrance implements Outputs.Progress {
     private final Set<Backlog> unplaced = new LinkedHashSet<>();
 
     /**
-     * The limits of backlogs that became empty while they were shedding. They are kept for reuse, because a fresh limit
-     * would let the next flood of calls start all at once.
+     * The limits of backlogs whose last call was refused here while they were shedding. They are kept for reuse,
+     * because a fresh limit would let the next flood of calls start all at once.
      */
     private final Map<Subject, AdaptiveLimit> resting = new HashMap<>();
 
@@ -212,19 +212,19 @@ public final class Entrance implements Outputs.Progress {
     }
 
     /**
-     * Creates a member's entrance. It limits the sends to all queues to four times {@code maxFlying}, which leaves room
-     * for the calls of the member's clients.
+     * Creates a member's entrance. It keeps the total number of sends in flight below four times {@code maxFlying},
+     * which leaves room for the calls of the member's clients.
      */
     public Entrance(int maxFlying, Outputs outputs, Consumer<Call> begin) {
         this(maxFlying, sends -> 4 * maxFlying - sends, outputs, begin);
     }
 
     /**
-     * Creates an entrance. The caller must {@linkplain Outputs#watch register} it, so that it is notified when its
-     * calls end.
+     * Creates an entrance. The caller must {@linkplain Outputs#watch register} the entrance with {@code outputs}, which
+     * then notifies it when calls end.
      *
-     * @param maxFlying the most calls that one backlog may have in flight; below the limit at which the node refuses
-     *     calls
+     * @param maxFlying the most calls that one backlog may have in flight, although cache loads and batched writes of
+     *     one key can exceed it. The value should be below the limit at which the node refuses calls
      * @param freePlaces is given the number of sends in flight, and returns how many more calls the node accepts
      * @param begin starts a call by passing it to its service
      */
@@ -574,7 +574,10 @@ public final class Entrance implements Outputs.Progress {
         }
     }
 
-    /** Begins all waiting calls, so that a node that stops treats them like its other open calls. */
+    /**
+     * Starts all waiting calls regardless of the limits, so that a stopping node ends them like its other open calls.
+     * Also reports all pending refusals.
+     */
     public void flush() {
         entries.values().stream()
                 .filter(entry -> entry.timer != null)

@@ -43,7 +43,7 @@ public final class ClientCensus {
 
     /**
      * Expires old counts, and sends this member's count if that is due. This class needs no timer of its own, because
-     * lease renewals already cause several calls of this method a second.
+     * lease renewals already cause this method to be called several times a second.
      */
     public void tick(int clients, View view, long now) {
         if (reports.values().removeIf(report -> now - report.atNanos >= FORGET_NANOS)) {

@@ -48,7 +48,8 @@ public final class DeadKeys {
     }
 
     /**
-     * Returns whether a purge command is due. If so, the caller must propose it, because it is recorded as proposed.
+     * Returns whether a purge command is due. If so, the caller must propose it, because this method records it as
+     * proposed.
      */
     public boolean areDue(ReplicatedState state, long clusterMillis, long now) {
         if (now - deadline(state, clusterMillis, now, now + 1) < 0) {

@@ -31,8 +31,8 @@ public final class EarlyElections {
     private final RaftOptions options;
 
     /**
-     * For each leader that has allowed early elections, the incarnation (the number of its process start) that did so.
-     * Never iterated.
+     * For each leader that has allowed early elections, the incarnation that did so. An incarnation identifies one run
+     * of a node's process. The map is never iterated.
      */
     private final Map<NodeId, Long> allowing = new HashMap<>();
 

@@ -145,7 +145,7 @@ public final class GroupCalls {
     }
 
     /**
-     * Completes a call that the leader reports as done, in the two cases that {@link #settle} would never detect: the
+     * Completes a call that the leader reports as done, in the two cases that {@link #settle} may never detect: the
      * requested node was already the leader, or this node was removed and so receives no further commits.
      */
     private void endUnobservable(Open call, Decision decision) {
@@ -282,7 +282,7 @@ public final class GroupCalls {
             this.to = to;
         }
 
-        /** Whether the leader has accepted a request, or may have. */
+        /** Whether a leader has accepted, or may have accepted, one of this call's requests. */
         boolean mayHaveEffect() {
             return isTaken || unanswered > 0;
         }

@@ -25,8 +25,8 @@ import org.jspecify.annotations.NullMarked;
  * <em>group</em>) or to transfer the leadership.
  *
  * <p>A request may be late, duplicated, or meant for another leader, and must not undo a later decision. It is
- * therefore accepted only in the term that it names, and only if it is newer than every earlier request that the sender
- * has made since it started.
+ * therefore accepted only in the term that it names, and only if it is newer than every request that this leader has
+ * already processed from the same run of the sender's process.
  *
  * <p>A member that is to be removed is first <em>drained</em>: while it still follows the log, it is taken out of the
  * view (the list of serving members), so that its queues and cache keys move to other members. Only then does it leave
@@ -46,7 +46,7 @@ final class GroupLeader {
     private final LeaderDuties duties;
     private final TreeMap<NodeId, LatestRequest> asked = new TreeMap<>();
 
-    /** The voters whose removal or demotion was recently requested in this term, with the times of the requests. */
+    /** The voters whose removal or demotion was recently requested in this term. */
     private final TreeMap<NodeId, Leaving> leaving = new TreeMap<>();
 
     private long askedInTerm;
@@ -58,7 +58,10 @@ final class GroupLeader {
         this.duties = duties;
     }
 
-    /** Decides on a change of the members; empty if the request is outdated. */
+    /**
+     * Decides on a membership change. Returns empty if this request, or a newer one from the same sender, has already
+     * been processed.
+     */
     Optional<Decision> decide(
             NodeId from, long fromIncarnation, ChangeMembers ask, View current, View active, long now) {
         if (raft.role() != Role.LEADER || raft.term() != ask.term() || !duties.isOnDuty()) {
@@ -229,7 +232,10 @@ final class GroupLeader {
         return notNow(attempt, "the member that was asked is not the leader; retry shortly");
     }
 
-    /** Decides on a transfer of leadership; empty if the request is outdated. */
+    /**
+     * Decides on a transfer of the leadership. Returns empty if this request, or a newer one from the same sender, has
+     * already been processed.
+     */
     Optional<Decision> decide(NodeId from, long fromIncarnation, HandOver ask, long now) {
         if (raft.role() != Role.LEADER || raft.term() != ask.term()) {
             return Optional.of(notNow(ask.attempt(), "the member that was asked is not the leader; retry shortly"));

@@ -71,7 +71,7 @@ final class SessionConfirmations {
 
     /**
      * The sessions that were marked or silent when this leader received a keepalive from them, each with the earliest
-     * time at which it may be reported again. Never iterated.
+     * time at which the session may be reported again. Never iterated.
      */
     private final Map<String, Long> heard = new HashMap<>();
 
@@ -256,7 +256,7 @@ final class SessionConfirmations {
         return confirmed;
     }
 
-    /** Adds the commands that are due. */
+    /** Adds to {@code commands} the markings, exemptions and reports that the leader should propose now. */
     void addDue(List<CommandBody> commands, ReplicatedState state, long clusterMillis, long now) {
         if (isStarting) {
             isStarting = false;
@@ -344,7 +344,7 @@ final class SessionConfirmations {
         }
     }
 
-    /** Returns when {@link #addDue} is next needed, if that is before {@code far}. */
+    /** Returns when {@link #addDue} is next needed, or {@code far} if that is earlier. */
     long deadline(long far) {
         long first = suspects.isEmpty() ? far : earlier(suspects.element().nanos(), far);
         first = isStarting ? earlier(startedNanos, first) : first;

@@ -46,8 +46,8 @@ public final class Detours {
     }
 
     /**
-     * Records the first direct message from a member that has just started. Its link gets time to come up before a
-     * detour is used, because its other connections may not be open yet.
+     * Called when the first direct message arrives from a member that has just started. Its link gets time to come up
+     * before a detour is used, because its other connections may not be open yet.
      */
     public void started(NodeId member) {
         expectedNanos.remove(member);

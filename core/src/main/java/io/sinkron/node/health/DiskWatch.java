@@ -5,7 +5,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Measures how long the log's writes take, to detect a slow or hanging disk. A write is timed from the moment that the
- * disk was free to start it, so a backlog doesn't make the disk look slower. A disk that was found slow counts as slow
+ * disk was free to start it, so a backlog doesn't make the disk look slower. After slow writes, the disk counts as slow
  * until it completes a write that is fast enough. Uses no threads, clocks or I/O.
  */
 @NullMarked

@@ -42,7 +42,7 @@ final class JobWatch {
      */
     private static final long REFUSED_NANOS = Duration.ofMinutes(15).toNanos();
 
-    /** The skipped ticks by job name. The job whose last skipped request is the oldest comes first. */
+    /** The skipped ticks by job name, with the least recently skipped job first. */
     private final Map<String, Skips> jobs = new LinkedHashMap<>();
 
     /**
@@ -83,7 +83,10 @@ final class JobWatch {
         }
     }
 
-    /** Returns the findings, and forgets the jobs whose obstacle is gone. */
+    /**
+     * Returns a finding for each job that has been blocked for long enough, up to {@link #MAX_FINDINGS}. Forgets the
+     * jobs whose obstacle is gone or whose finding has expired.
+     */
     List<Finding> judge(LockTable locks, long now) {
         List<Finding> findings = new ArrayList<>(0);
         jobs.entrySet().removeIf(entry -> {

@@ -31,7 +31,7 @@ final class ReplicationLag {
 
     private record Sample(long commitIndex, long nanos) {}
 
-    /** The leader's commit indexes that this member has not reached yet, oldest first. */
+    /** Samples of the leader's commit index that this member has not reached yet, oldest first. */
     private final ArrayDeque<Sample> missing = new ArrayDeque<>();
 
     private long lastHeardNanos;
@@ -75,7 +75,7 @@ final class ReplicationLag {
         }
     }
 
-    /** Returns the lag at the leader's last message. */
+    /** Returns the lag, measured up to the arrival of the leader's last message. */
     private long lagNanos() {
         return missing.isEmpty() ? 0 : lastHeardNanos - missing.getFirst().nanos;
     }

@@ -9,8 +9,8 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Buffers {@code AppendEntries} messages that reach a follower out of order, and delivers them to Raft again once the
  * missing entries have arrived. Otherwise the leader would have to resend all entries in flight, which on a saturated
- * link would double the follower's lag. This is safe, because to Raft it only looks like a duplicated message. Uses no
- * threads, clocks or I/O.
+ * link would double the follower's lag. Redelivery is safe, because to Raft it only looks like a duplicated message.
+ * Uses no threads, clocks or I/O.
  */
 @NullMarked
 public final class AppendOrder {
@@ -27,10 +27,11 @@ public final class AppendOrder {
     private final NavigableMap<Long, AppendEntries> early = new TreeMap<>();
 
     /**
-     * Notes an append that Raft has received, and returns the one to deliver again after it. Call this method for the
-     * returned append as well.
+     * Called after Raft has processed an append. Buffers the append if entries before it are missing, and returns the
+     * buffered append that now continues the log, if any. The caller must deliver that one to Raft, and then pass it to
+     * this method too. An append without entries is ignored.
      *
-     * @param lastIndex the end of the follower's log
+     * @param lastIndex the index of the last entry in the follower's log
      */
     public Optional<AppendEntries> received(AppendEntries append, long lastIndex) {
         if (append.entries().isEmpty()) {

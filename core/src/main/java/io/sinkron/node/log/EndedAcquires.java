@@ -15,7 +15,10 @@ final class EndedAcquires {
     private final ArrayDeque<Block> blocks = new ArrayDeque<>();
     private final int maxBlocks;
 
-    /** Acquires end roughly in the order of their calls, so a search skips most blocks by their range of calls. */
+    /**
+     * A block of pairs, with its lowest and highest call id. Acquires end roughly in the order of their ids, so these
+     * bounds let a search skip most blocks.
+     */
     private static final class Block {
         final long[] calls = new long[BLOCK];
         final long[] sequences = new long[BLOCK];
@@ -24,7 +27,7 @@ final class EndedAcquires {
         long highest = Long.MIN_VALUE;
     }
 
-    /** @param kept how many acquires are kept at least */
+    /** @param kept the minimum number of recent acquires to remember */
     EndedAcquires(int kept) {
         this.maxBlocks = kept / BLOCK + 2;
     }

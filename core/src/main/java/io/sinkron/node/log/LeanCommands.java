@@ -68,14 +68,15 @@ public final class LeanCommands {
         return answer.isPresent() && !(answer.get() instanceof Refusal.Cancelled);
     }
 
-    /** Sets the command of the entry that is applied next. */
+    /** Records the command of the log entry that is about to be applied; empty if the entry has none. */
     public void applying(Optional<Command> command) {
         applying = command;
     }
 
     /**
      * Records that the entry being applied also decides the given command, as when a release grants a waiting acquire.
-     * The node that issued that command is then told of the commit immediately.
+     * The node that issued that command is then told of the commit immediately. Does nothing for the entry's own
+     * command.
      */
     public void affects(CommandId command) {
         if (applying.isEmpty() || !applying.get().id().equals(command)) {

@@ -7,8 +7,8 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The path by which a node's commands reach the replicated log: through Raft at a member, and through the connection to
- * its member at a client.
+ * The path by which a node's commands reach the replicated log: a member uses Raft, and a client uses its connection to
+ * a member.
  */
 @NullMarked
 public interface Route {
@@ -45,6 +45,6 @@ public interface Route {
         return Long.MAX_VALUE;
     }
 
-    /** Whether another node is known to lead. */
+    /** Whether this node knows of another node that is the leader, and can forward commands to it. */
     boolean hasRemoteLeader();
 }

@@ -32,7 +32,7 @@ final class ServiceWindow<T> {
         waiting.add(command);
     }
 
-    /** Whether the first waiting command fits. */
+    /** Whether there is a waiting command that {@link #admit} would send now. */
     boolean hasRoom() {
         return !waiting.isEmpty() && (bytes == 0 || bytes + size.applyAsInt(waiting.getFirst()) <= maxBytes);
     }
