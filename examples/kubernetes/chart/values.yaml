@@ -22,12 +22,14 @@ image:
 
 # Three such members fit a machine with two processors and 4 GiB. Raise the values for production. The heap takes 70 %
 # of the memory limit. Leave at least 200 MiB beside the heap, for the JVM itself and one command in the pod. Request as
-# much as the limit, or the member is the first to be evicted. A request above the limit is lowered to it.
-# Set no CPU limit, because a throttled member loses its lease after a second. If a quota forces you to set one, the
-# pods of the backups and of the check before an upgrade get it too.
+# much as the limit, or the member is the first to be evicted.
+# Set no CPU limit unless a quota requires one, because a throttled member loses its lease after a second.
 resources:
   requests: {cpu: 250m, memory: 768Mi}
   limits: {memory: 768Mi}
+# The CPU limit of the backups and of the check before an upgrade, which must be at least 100m. The default is 500m if
+# the members have a CPU limit, and no limit otherwise.
+jobCpuLimit: ""
 
 # Each member's volume. Kubernetes refuses to change these values in place; see "Enlarge the volumes" in the manual.
 storage:

@@ -70,13 +70,17 @@ of maps named labels and annotations, which are added to the common ones.
 {{ toString . | trimSuffix $unit | mulf (get $units $unit | default 1) | int64 }}
 {{- end }}
 
-{{/* The members' resources. Kubernetes would refuse the default request beside a smaller limit, so it is lowered. */}}
+{{/*
+The members' resources. Values that were written for the chart of 0.9.0 may set only a limit, of 512Mi or more, so the
+default request is lowered to such a limit. Any other request above its limit is a mistake, which Kubernetes refuses.
+*/}}
 {{- define "sinkron.resources" -}}
 {{- $resources := .Values.resources | default dict | deepCopy -}}
 {{- $request := ($resources.requests).memory -}}
 {{- $limit := ($resources.limits).memory -}}
-{{- if and $request $limit -}}
-  {{- if gt (include "sinkron.bytes" $request | int64) (include "sinkron.bytes" $limit | int64) -}}
+{{- if and $limit (eq (toString $request) "768Mi") -}}
+  {{- $mebibytes := div (include "sinkron.bytes" $limit) 1048576 -}}
+  {{- if and (ge $mebibytes 512) (lt $mebibytes 768) -}}
     {{- $_ := set $resources.requests "memory" $limit -}}
   {{- end -}}
 {{- end -}}
@@ -191,7 +195,7 @@ spec:
         requests: {cpu: 100m, memory: 256Mi}
         limits:
           memory: 256Mi
-          {{- with (($values.resources).limits).cpu }}
+          {{- with $values.jobCpuLimit | default (empty (($values.resources).limits).cpu | ternary "" "500m") }}
           # A quota on CPU limits admits only pods that have one.
           cpu: {{ quote . }}
           {{- end }}

@@ -38,6 +38,7 @@ class ChartTest {
             nameOverride fullnameOverride commonLabels commonAnnotations podLabels jobPodLabels jobPodAnnotations
             extraEnv extraEnvFrom extraVolumes extraVolumeMounts extraInitContainers extraContainers serviceAccount
             service startupProbe livenessProbe readinessProbe terminationGracePeriodSeconds openShift skipCheck
+            jobCpuLimit
             """.strip().split("\\s+"));
 
     private final String helm = Tools.required("helm");
@@ -271,6 +272,29 @@ class ChartTest {
         assertEquals(request, set.findPath("resources").at("/requests/memory").asText());
     }
 
+    /** Kubernetes refuses a request above the limit, and so catches a typo such as 1024m, which is about one byte. */
+    @ParameterizedTest
+    @CsvSource({"limits, 1024m, 768Mi", "limits, 64Mi, 768Mi", "requests, 2Gi, 2Gi"})
+    void aMistakenSizeIsNotCorrected(String kind, String size, String request) throws Exception {
+        JsonNode set = render("sinkron", "resources: {" + kind + ": {memory: " + size + "}}")
+                .get("StatefulSet sinkron");
+        assertEquals(request, set.findPath("resources").at("/requests/memory").asText());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            members: 3                                        | ''
+            resources: {limits: {cpu: 4}}                     | 500m
+            jobCpuLimit: 1                                    | 1
+            resources: {limits: {cpu: 4}}, jobCpuLimit: 200m  | 200m
+            """)
+    void theJobsTakeLittleOfAQuotaOnCpuLimits(String values, String limit) throws Exception {
+        Map<String, JsonNode> objects = render("sinkron", "{backup: {claim: a}, " + values + "}");
+        for (String name : List.of("Job sinkron-check", "CronJob sinkron-backup")) {
+            assertEquals(limit, objects.get(name).findPath("limits").path("cpu").asText(), name);
+        }
+    }
+
     @Test
     void theCheckWaitsForNothingThatTheReleaseCreates() throws Exception {
         Map<String, JsonNode> objects =
@@ -289,7 +313,8 @@ class ChartTest {
         for (String name :
                 List.of("StatefulSet sinkron", "Job sinkron-check", "CronJob sinkron-backup", "Pod maintenance")) {
             JsonNode object = objects.get(name);
-            assertEquals("2", object.findPath("limits").path("cpu").asText(), name);
+            String limit = name.contains("Job") ? "500m" : "2";
+            assertEquals(limit, object.findPath("limits").path("cpu").asText(), name);
             assertHas(object, "runAsNonRoot: true");
             for (String field : List.of("runAsUser", "runAsGroup", "fsGroup")) {
                 assertEquals(List.of(), object.findValues(field), name);
