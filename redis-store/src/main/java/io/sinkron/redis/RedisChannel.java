@@ -351,7 +351,7 @@ final class RedisChannel {
                             && current != null
                             && StoreErrors.sign(error) == Sign.SERVES
                             // A redirection says nothing about the owner, and the node is healthy.
-                            && !(target.isNode() && StoreErrors.isMoved(error))) {
+                            && !(target.isNode() && StoreErrors.wasElsewhere(error))) {
                         note(current, Sign.REFUSES, StoreErrors.of(error).getMessage());
                     }
                 });

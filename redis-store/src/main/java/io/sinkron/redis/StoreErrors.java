@@ -47,6 +47,8 @@ final class StoreErrors {
     private static final Set<String> NOT_DONE =
             Set.of("OOM", "NOPERM", "NOSCRIPT", "ASK", "TRYAGAIN", "CROSSSLOT", "WRONGPASS");
 
+    private static final Set<String> ELSEWHERE = Set.of("MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN");
+
     /** How Redis shows the error of a command inside a script: {@code … @user_script: 12: -READONLY You can't write…}. */
     private static final Pattern INNER = Pattern.compile(": -([A-Z]+) ");
 
@@ -70,12 +72,13 @@ final class StoreErrors {
 
     /** In a cluster, the keys are at another server, or on their way there; nothing was done. */
     static boolean isElsewhere(Throwable error) {
-        return Set.of("MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN").contains(code(answer(error)));
+        return ELSEWHERE.contains(code(answer(error)));
     }
 
-    /** Returns whether a Redis Cluster node has redirected the call, also if {@link #of} has converted the error. */
-    static boolean isMoved(Throwable error) {
-        return message(of(error)).startsWith(ANSWERED + "MOVED ");
+    /** Like {@link #isElsewhere}, for an error that {@link #of} has already converted. */
+    static boolean wasElsewhere(Throwable error) {
+        String said = message(of(error));
+        return said.startsWith(ANSWERED) && ELSEWHERE.contains(code(said.substring(ANSWERED.length())));
     }
 
     /** Redis has no memory left for what may grow; nothing was done. */

@@ -2,11 +2,15 @@ package io.sinkron.redis;
 
 import static io.sinkron.redis.StoreCalls.assertRefused;
 import static io.sinkron.redis.StoreCalls.assertServes;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import ch.qos.logback.classic.Level;
+import io.sinkron.TestLog;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The nodes that the URI names lose their role or their life. All is done as the user that the manual prescribes. */
+/** The nodes that the URI names lose a slot, their role or their life. The stores use the manual's Redis user. */
 @Tag("slow")
 class ClusterFailOverTest {
     private static String uri(ClusterProcesses cluster, int... nodes) {
@@ -20,6 +24,29 @@ class ClusterFailOverTest {
     private static void allowSlots(ClusterProcesses cluster, boolean isAllowed) {
         String rule = isAllowed ? "+cluster|slots" : "-cluster";
         cluster.nodes().forEach(node -> node.command("ACL", "SETUSER", "sinkron", rule));
+    }
+
+    @Test
+    void theConnectionStaysOpenWhileTheSlotOfTheOwnerKeyMoves() throws Exception {
+        String ownerKey = RedisOptions.DEFAULT.prefix() + ":cluster";
+        try (ClusterProcesses cluster = new ClusterProcesses()) {
+            cluster.nodes().forEach(node -> DocumentedUser.create(node, "sinkron"));
+            try (RedisStores stores = RedisStores.connect(uri(cluster, 0, 1, 2), RedisOptions.DEFAULT);
+                    TestLog log = new TestLog(RedisChannel.class.getName(), Level.INFO)) {
+                assertServes(stores);
+                RedisProcess source = cluster.node(cluster.nodeOf(ownerKey));
+                ClusterProcesses.Move move = cluster.new Move(ownerKey);
+                move.moveKey(ownerKey);
+                // By the time of the second periodic check, the store has handled the answer to the first.
+                for (int check = 0; check < 2; check++) {
+                    source.command("CONFIG", "RESETSTAT");
+                    source.awaitReply("errorstat_ASK", "INFO", "errorstats");
+                }
+                assertEquals(List.of(), log.events("Closed the connection"));
+                move.end();
+                assertServes(stores);
+            }
+        }
     }
 
     /** One cluster for all steps, because it takes seconds to form. */
