@@ -74,6 +74,12 @@ class SurgeSimulationTest {
     }
 
     @Test
+    @Tag("slow")
+    void twoClientsWhoseMessagesSaturateTheMembersLinksLoseNoConfirmedSend() {
+        check(27_010_203_500_063L);
+    }
+
+    @Test
     void burstsAfterAPauseReachADistantStoreInTime() {
         try (SimulatedNodes cluster =
                 new SimulatedNodes(Memory.EXTERNAL, options -> options(options, Memory.EXTERNAL), 1)) {
@@ -119,7 +125,9 @@ class SurgeSimulationTest {
                 callers.add(cluster.addClient());
             }
             String story = "seed " + seed + ", " + factor + " times " + work + " at " + callers + ", " + memory;
-            new Surge(cluster, work, callers, story).check(factor);
+            // These are the bounds under "Overload" in guarantees.md.
+            int mostUnknownPercent = work == Work.SEND && memory == Memory.REPLICATED ? 20 : 10;
+            new Surge(cluster, work, callers, story).check(factor, mostUnknownPercent);
         }
     }
 
@@ -148,7 +156,7 @@ class SurgeSimulationTest {
             this.bystander = cluster.addClient();
         }
 
-        void check(int factor) {
+        void check(int factor, int mostUnknownPercent) {
             int caller = callers.get(0);
             Sinkron node = cluster.node(caller);
             LockHandle held = cluster.call(caller, () -> node.locks().lock("held", LONG));
@@ -162,7 +170,7 @@ class SurgeSimulationTest {
             String seen = story + ": " + rate + " of " + capacity + " a second, " + failed + " failed, " + unknown
                     + " unknown";
             assertTrue(rate >= capacity / 2, seen);
-            assertTrue(unknown <= made / 10, seen);
+            assertTrue(unknown <= made * mostUnknownPercent / 100, seen);
             assertEquals(node.metrics().overloaded() > 0, isOverloadFound(node), seen);
             assertTrue(factor < 4 || callers.stream().map(cluster::node).anyMatch(Surge::isOverloadFound), seen);
 
@@ -175,6 +183,11 @@ class SurgeSimulationTest {
             assertTrue(cluster.call(caller, held::isValid), seen);
             assertTrue(quiet.stream().allMatch(lock -> lock.isDone() && !lock.isCompletedExceptionally()), seen);
             assertFalse(isOverloadFound(node), seen);
+            if (work == Work.SEND) {
+                long stored = cluster.call(
+                        caller, () -> node.queue("q", Codec.bytes()).stats().ready());
+                assertTrue(good <= stored && stored <= good + unknown, stored + " stored, " + good + " sent; " + seen);
+            }
         }
 
         private static boolean isOverloadFound(Sinkron node) {
